@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
@@ -8,12 +9,6 @@ internal static class Sorting
 {
     /// <summary>Shorter runs are extended by insertion sort.</summary>
     private const int ShortRun = 24;
-
-    private interface IOrder<TKey>
-    {
-        /// <summary>Whether the first key must come before the second one.</summary>
-        bool IsLess(TKey left, TKey right);
-    }
 
     /// <summary>Sorts items by their keys.</summary>
     /// <param name="meter">The meter to charge.</param>
@@ -27,28 +22,26 @@ internal static class Sorting
     {
         if (items.Length < 2) return true;
         meter.Work((long)items.Length * BitOperations.Log2((uint)items.Length) / 2);
-        if (All(keys, static key => key.IsInteger))
-            Sort(meter, keys, items, static key => key.Bits, new IntegerOrder(isReversed));
         // Where a NaN ends up depends on the order of the comparisons, and the prelude has CPython's.
-        else if (!raises && HasNaN(keys)) return false;
-        else if (All(keys, static key => key.IsFloat))
-            Sort(meter, keys, items, static key => key.Float, new FloatOrder(isReversed));
-        else if (All(keys, static key => key.Ref is string { Length: <= 64 }))
-            Sort(meter, keys, items, static key => (string)key.Ref!, new StringOrder(isReversed));
-        else
+        if (!raises && HasNaN(keys)) return false;
+        Entry[] entries = meter.Scratch<Entry>(items.Length);
+        SortRank.Kind kind = SortRank.KindOf(keys, out bool isExact);
+        for (int index = 0; index < entries.Length; index++)
         {
-            try
-            {
-                Sort(meter, keys, items, static key => key, new ValueOrder(meter, isReversed));
-            }
-            catch (Exception other) when (other is ProgramNeededException || other is ProgramError && !raises)
-            {
-                // The prelude compares in CPython's order, so its error names the same two keys.
-                meter.ChargeThrow();
-                return false;
-            }
+            long rank = SortRank.Of(keys[index], kind);
+            entries[index] = new Entry(isReversed ? ~rank : rank, index);
         }
-        return true;
+        try
+        {
+            Permute(items, Merge(meter, entries, new Order(meter, isExact ? default : keys, isReversed)));
+            return true;
+        }
+        catch (Exception other) when (other is ProgramNeededException || other is ProgramError && !raises)
+        {
+            // The prelude compares in CPython's order, so its error names the same two keys.
+            meter.ChargeThrow();
+            return false;
+        }
     }
 
     private static bool HasNaN(ReadOnlySpan<Value> keys)
@@ -58,45 +51,31 @@ internal static class Sorting
         return false;
     }
 
-    private static bool All(ReadOnlySpan<Value> keys, Func<Value, bool> kind)
+    private static void Permute(Span<Value> items, Entry[] sorted)
     {
-        foreach (Value key in keys)
-            if (!kind(key)) return false;
-        return true;
-    }
-
-    private static void Sort<TKey, TOrder>(
-        Meter meter, ReadOnlySpan<Value> keys, Span<Value> items, Func<Value, TKey> read, TOrder order)
-        where TOrder : struct, IOrder<TKey>
-    {
-        int count = items.Length;
-        Entry<TKey>[] entries = meter.Scratch<Entry<TKey>>(count);
-        for (int index = 0; index < count; index++) entries[index] = new Entry<TKey>(read(keys[index]), index);
-        Entry<TKey>[] sorted = Merge(meter, entries, order);
         // Each cycle of the permutation is followed in place, which saves a copy of the items.
-        for (int first = 0; first < count; first++)
+        for (int first = 0; first < items.Length; first++)
         {
             Value displaced = items[first];
             for (int to = first; sorted[to].Place is >= 0 and var from; to = from)
             {
                 items[to] = from == first ? displaced : items[from];
-                sorted[to] = new Entry<TKey>(default!, -1);
+                sorted[to] = new Entry(0, -1);
             }
         }
     }
 
     /// <summary>Merges adjacent sorted runs until one remains.</summary>
-    private static Entry<TKey>[] Merge<TKey, TOrder>(Meter meter, Entry<TKey>[] entries, TOrder order)
-        where TOrder : struct, IOrder<TKey>
+    private static Entry[] Merge(Meter meter, Entry[] entries, in Order order)
     {
         var ends = new MeteredList<int>(meter);
         for (int start = 0; start < entries.Length;)
         {
-            start = ExtendRun<TKey, TOrder>(entries, start, order);
+            start = ExtendRun(entries, start, order);
             ends.Add(start);
         }
-        Entry<TKey>[] from = entries;
-        Entry<TKey>[] to = ends.Count > 1 ? meter.Scratch<Entry<TKey>>(entries.Length) : entries;
+        Entry[] from = entries;
+        Entry[] to = ends.Count > 1 ? meter.Scratch<Entry>(entries.Length) : entries;
         while (ends.Count > 1)
         {
             int start = 0;
@@ -115,48 +94,46 @@ internal static class Sorting
     }
 
     /// <returns>The end of the sorted run that starts at an index. A short run is extended.</returns>
-    private static int ExtendRun<TKey, TOrder>(Entry<TKey>[] entries, int start, TOrder order)
-        where TOrder : struct, IOrder<TKey>
+    private static int ExtendRun(Entry[] entries, int start, in Order order)
     {
         int end = start + 1;
         if (end == entries.Length) return end;
-        if (order.IsLess(entries[end].Key, entries[start].Key))
+        if (order.IsLess(entries[end], entries[start]))
         {
             do end++;
-            while (end < entries.Length && order.IsLess(entries[end].Key, entries[end - 1].Key));
-            Array.Reverse(entries, start, end - start);
+            while (end < entries.Length && order.IsLess(entries[end], entries[end - 1]));
+            entries.AsSpan(start..end).Reverse();
         }
         else
         {
             do end++;
-            while (end < entries.Length && !order.IsLess(entries[end].Key, entries[end - 1].Key));
+            while (end < entries.Length && !order.IsLess(entries[end], entries[end - 1]));
         }
         for (int last = Math.Min(start + ShortRun, entries.Length); end < last; end++)
         {
-            Entry<TKey> entry = entries[end];
+            Entry entry = entries[end];
             int low = start;
             for (int high = end; low < high;)
             {
                 int middle = (low + high) / 2;
-                if (order.IsLess(entry.Key, entries[middle].Key)) high = middle;
+                if (order.IsLess(entry, entries[middle])) high = middle;
                 else low = middle + 1;
             }
-            Array.Copy(entries, low, entries, low + 1, end - low);
+            for (int place = end; place > low; place--) entries[place] = entries[place - 1];
             entries[low] = entry;
         }
         return end;
     }
 
-    private static void Merge<TKey, TOrder>(
-        ReadOnlySpan<Entry<TKey>> left, ReadOnlySpan<Entry<TKey>> right, Span<Entry<TKey>> to, TOrder order)
-        where TOrder : struct, IOrder<TKey>
+    private static void Merge(
+        ReadOnlySpan<Entry> left, ReadOnlySpan<Entry> right, Span<Entry> to, in Order order)
     {
-        if (!right.IsEmpty && order.IsLess(right[0].Key, left[^1].Key))
+        if (!right.IsEmpty && order.IsLess(right[0], left[^1]))
         {
             int place = 0;
             while (!left.IsEmpty && !right.IsEmpty)
             {
-                if (order.IsLess(right[0].Key, left[0].Key))
+                if (order.IsLess(right[0], left[0]))
                 {
                     to[place++] = right[0];
                     right = right[1..];
@@ -173,31 +150,24 @@ internal static class Sorting
         right.CopyTo(to[left.Length..]);
     }
 
-    private readonly record struct Entry<TKey>(TKey Key, int Place);
+    /// <remarks>It holds no reference, so moving it needs no write barrier.</remarks>
+    private readonly record struct Entry(long Rank, int Place);
 
-    private readonly struct IntegerOrder(bool isReversed) : IOrder<long>
+    /// <summary>Compares ranks, and the keys themselves only if their ranks are equal. There are no keys if ranks decide alone.</summary>
+    private readonly ref struct Order(Meter meter, ReadOnlySpan<Value> keys, bool isReversed)
     {
-        public bool IsLess(long left, long right) => isReversed ? left > right : left < right;
-    }
+        private readonly ReadOnlySpan<Value> _keys = keys;
 
-    private readonly struct FloatOrder(bool isReversed) : IOrder<double>
-    {
-        public bool IsLess(double left, double right) => isReversed ? left > right : left < right;
-    }
+        /// <summary>Whether the first entry must come before the second one.</summary>
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        public bool IsLess(Entry left, Entry right) =>
+            left.Rank != right.Rank || _keys.IsEmpty ? left.Rank < right.Rank : IsKeyLess(left.Place, right.Place);
 
-    private readonly struct StringOrder(bool isReversed) : IOrder<string>
-    {
-        public bool IsLess(string left, string right) =>
-            isReversed ? PlainData.CompareStrings(right, left) < 0 : PlainData.CompareStrings(left, right) < 0;
-    }
-
-    private readonly struct ValueOrder(Meter meter, bool isReversed) : IOrder<Value>
-    {
-        public bool IsLess(Value left, Value right)
+        private bool IsKeyLess(int left, int right)
         {
             if (isReversed) (left, right) = (right, left);
             meter.Work(1);
-            return PlainData.TryLess(meter, left, right, out bool less) ? less : throw new ProgramNeededException();
+            return PlainData.TryLess(meter, _keys[left], _keys[right], out bool less) ? less : throw new ProgramNeededException();
         }
     }
 

@@ -102,7 +102,7 @@ public sealed class StandardLibrary : ILibrary
         (GenericAlias.Starred, []),
         (Classes.None, new() { { "__bool__", "self, /", static (ref call) => false } }),
         (MemoryView.Type, MemoryView.Table),
-        (RunningTotal.Type, []),
+        (RunningTotal.Type, RunningTotal.Members),
         (FirstItemsIterator.Type, []),
         (LongRange.Type, []),
         .. IteratorObject.Types.Select(type => (type, new MemberTable())),

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using System.Runtime.CompilerServices;
 using static Iridium.Vm.Values.ErrorKind;
 
 namespace Iridium.Vm.Values;
@@ -56,15 +57,11 @@ internal static class Classes
     public static ClassObject Of(ErrorKind kind) => Errors[(int)kind];
 
     /// <summary>Returns the type of a value, like <c>type(value)</c>.</summary>
-    public static ClassObject Of(Value value) => value.Ref switch
-    {
-        HeapObject item => item.Class,
-        string => Str,
-        _ when value.IsInteger => Int,
-        _ when value.IsFloat => Float,
-        _ when value.IsBoolean => Bool,
-        _ => None,
-    };
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static ClassObject Of(Value value) => value.Object is { } item ? item.Class : OfInline(value.Ref);
+
+    private static ClassObject OfInline(object? tag) =>
+        tag is string ? Str : tag == Value.IntegerTag ? Int : tag == Value.FloatTag ? Float : tag == Value.BooleanTag ? Bool : None;
 
     private static ClassObject MakeType()
     {

@@ -33,20 +33,30 @@ internal sealed class CodePoints
     private readonly Known[] _known = new Known[8];
     private int _next;
 
+    /// <summary>A scanner indexes the same string again and again.</summary>
+    private string? _lastSimple;
+
     internal CodePoints()
     {
     }
 
     /// <summary>Whether every code point in the string is a single UTF-16 code unit.</summary>
-    public bool IsSimple(string text) => text.Length <= Short ? !HasSurrogates(text) : Find(text).Marks is null;
+    public bool IsSimple(string text)
+    {
+        if (text.Length <= 16) return !HasSurrogates(text);
+        if (ReferenceEquals(text, _lastSimple)) return true;
+        bool isSimple = text.Length <= Short ? !HasSurrogates(text) : Find(text).Marks is null;
+        if (isSimple) _lastSimple = text;
+        return isSimple;
+    }
 
     public static bool HasSurrogates(ReadOnlySpan<char> text) => text.IndexOfAnyInRange('\uD800', '\uDFFF') >= 0;
 
     /// <summary>Returns the number of code points, like <c>len</c>.</summary>
     public int Length(string text)
     {
-        if (text.Length > Short) return Find(text).Count;
-        return HasSurrogates(text) ? text.Length - CountPairs(text) : text.Length;
+        if (IsSimple(text)) return text.Length;
+        return text.Length > Short ? Find(text).Count : text.Length - CountPairs(text);
     }
 
     /// <summary>Converts a code point index to an offset. The index can equal the string's length.</summary>

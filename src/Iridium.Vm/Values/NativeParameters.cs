@@ -20,7 +20,7 @@ internal sealed record NativeParameters(
     {
         if (count < _minArguments || count > Positional) return false;
         Value[] defaults = Defaults;
-        for (; count < defaults.Length; count++) arguments[count] = defaults[count];
+        for (; count < defaults.Length; count++) FastPaths.Copy(ref arguments[count], ref defaults[count]);
         return true;
     }
 

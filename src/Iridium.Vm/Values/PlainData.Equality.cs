@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace Iridium.Vm.Values;
 
@@ -10,10 +11,15 @@ internal static partial class PlainData
     public static bool TryEquals(Meter meter, Value left, Value right, out bool equal) =>
         TryEquals(meter, left, right, 0, out equal);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool TryEquals(Meter meter, Value left, Value right, int depth, out bool equal)
     {
-        equal = ReferenceEquals(left.Ref, right.Ref) && left.Bits == right.Bits;
-        if (equal) return true;
+        if (ReferenceEquals(left.Ref, right.Ref) && ((equal = left.Bits == right.Bits) || left.IsInteger)) return true;
+        return TryEqualsDistinct(meter, left, right, depth, out equal);
+    }
+
+    private static bool TryEqualsDistinct(Meter meter, Value left, Value right, int depth, out bool equal)
+    {
         if (left.Ref is string text)
         {
             if (right.Ref is string other)
@@ -23,12 +29,14 @@ internal static partial class PlainData
                 return true;
             }
         }
-        else if (left.Ref is not HeapObject && right.Ref is not HeapObject)
+        else if (left.Object is null && right.Object is null)
         {
             equal = left.IsNone || right.IsNone || right.Ref is string ? false : CompareNumbers(left, right) == 0;
             return true;
         }
+        equal = false;
         if (ComparesByProgram(left) || ComparesByProgram(right)) return false;
+        if (left.Ref is TupleObject tuple && right.Ref is TupleObject otherTuple) return TryEqualsAll(meter, tuple.Items, otherTuple.Items, depth, out equal);
         return TryEqualsContent(meter, Unwrap(left), Unwrap(right), out equal, depth);
     }
 
@@ -46,6 +54,8 @@ internal static partial class PlainData
         if (!left.IsFloat && !right.IsFloat) return Math.Sign(Integer(left).CompareTo(Integer(right)));
         double real = left.IsFloat ? left.Float : right.Float;
         if (double.IsNaN(real)) return 2;
+        if (IsExactAsFloat(left)) return ((double)left.Bits).CompareTo(real);
+        if (IsExactAsFloat(right)) return real.CompareTo(right.Bits);
         BigInteger integer = Integer(left.IsFloat ? right : left);
         int order = double.IsInfinity(real) ? Math.Sign(real)
             : new BigInteger(Math.Floor(real)).CompareTo(integer) is not 0 and var floor ? floor
@@ -76,6 +86,9 @@ internal static partial class PlainData
 
     internal static bool IsNumber(Value value) => value.IsIntegral || value.IsFloat || value.Ref is BigIntegerObject;
 
+    /// <summary>Whether the value is an integer that converts to a float without rounding.</summary>
+    internal static bool IsExactAsFloat(Value value) => value.IsInteger && value.Bits is > -(1L << 53) and < 1L << 53;
+
     /// <summary>Returns the value of an <c>int</c> or <c>bool</c>.</summary>
     internal static BigInteger Integer(Value value) => value.Ref is BigIntegerObject big ? big.Number : value.Bits;
 
@@ -85,7 +98,7 @@ internal static partial class PlainData
     internal static Value Unwrap(Value value) =>
         value.Ref is InstanceObject { Payload: { IsBound: true } payload } ? payload : value;
 
-    private static bool ComparesByProgram(Value value) => value.Ref is HeapObject { Class.HasUserEquality: true };
+    private static bool ComparesByProgram(Value value) => value.Object is { Class.HasUserEquality: true };
 
     /// <summary>
     /// Compares as the built-in types do, ignoring user-defined methods of the two values themselves.

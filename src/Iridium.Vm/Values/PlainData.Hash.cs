@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace Iridium.Vm.Values;
@@ -15,8 +16,7 @@ internal static partial class PlainData
 
     /// <summary>Computes the hash of a value.</summary>
     /// <exception cref="ProgramError">The value is unhashable.</exception>
-    public static bool TryHash(Meter meter, Value value, int seed, out long hash) =>
-        TryHash(meter, value, seed, 0, out hash);
+    public static bool TryHash(Meter meter, Value value, int seed, out long hash) => TryHash(meter, value, seed, 0, out hash);
 
     /// <summary>Hashes a string. The result is deterministic for a seed and hard to predict without it.</summary>
     public static long HashString(string text, int seed) =>
@@ -82,22 +82,28 @@ internal static partial class PlainData
         return high ^ low;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool TryHash(Meter meter, Value value, int seed, int depth, out long hash)
     {
-        switch (value.Ref)
+        if (value.IsInteger) hash = HashInteger(value.Bits);
+        else if (value.Ref is string { Length: < 64 } text) hash = HashString(text, seed);
+        else if (value.Ref is TupleObject tuple && !tuple.Class.Has(ClassTraits.Hash | ClassTraits.Unhashable))
+            return TryHashAll(meter, tuple.Items, seed, depth, out hash);
+        else return TryHashOther(meter, value, seed, depth, out hash);
+        return true;
+    }
+
+    private static bool TryHashOther(Meter meter, Value value, int seed, int depth, out long hash)
+    {
+        if (value.Object is { } item) return TryHashObject(meter, item, seed, depth, out hash);
+        if (!value.IsBound) throw new ArgumentException("There is no value to hash.", nameof(value));
+        if (value.Ref is string text)
         {
-            case string text:
-                meter.Work(text.Length / 64);
-                hash = HashString(text, seed);
-                return true;
-            case HeapObject item:
-                return TryHashObject(meter, item, seed, depth, out hash);
-            case null:
-                throw new ArgumentException("There is no value to hash.", nameof(value));
-            default:
-                hash = value.IsFloat ? HashFloat(value.Float) : value.IsNone ? 0xFCA8_6420 : HashInteger(value.Bits);
-                return true;
+            meter.Work(text.Length / 64);
+            hash = HashString(text, seed);
         }
+        else hash = value.IsFloat ? HashFloat(value.Float) : value.IsNone ? 0xFCA8_6420 : HashInteger(value.Bits);
+        return true;
     }
 
     private static bool TryHashObject(Meter meter, HeapObject item, int seed, int depth, out long hash)
@@ -112,8 +118,9 @@ internal static partial class PlainData
         }
         switch (item)
         {
-            case TupleObject tuple:
-                return TryHashAll(meter, tuple.Items, seed, depth, out hash);
+            case InstanceObject { Payload.IsBound: false }:
+                hash = HashIdentity(meter, item);
+                return true;
             case BigIntegerObject big:
                 meter.Work(big.Size / 16);
                 hash = HashInteger(big.Number);
@@ -183,10 +190,12 @@ internal static partial class PlainData
         return true;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static void CheckDepth(Meter meter, int depth, string when)
     {
         meter.Reach(meter.Nesting + depth);
-        if (meter.Nesting + depth > Meter.MaxNesting)
-            throw new ProgramError(ErrorKind.RecursionError, $"maximum recursion depth exceeded {when}");
+        if (meter.Nesting + depth > Meter.MaxNesting) ThrowTooDeep(when);
     }
+
+    private static void ThrowTooDeep(string when) => throw new ProgramError(ErrorKind.RecursionError, $"maximum recursion depth exceeded {when}");
 }

@@ -1,11 +1,17 @@
+using System.Runtime.CompilerServices;
+
 namespace Iridium.Vm.Values;
 
 internal static partial class PlainData
 {
     /// <summary>Evaluates <c>left &lt; right</c>.</summary>
     /// <exception cref="ProgramError">TypeError: the values cannot be ordered.</exception>
-    public static bool TryLess(Meter meter, Value left, Value right, out bool less) =>
-        TryOrder(meter, left, right, "<", out less);
+    public static bool TryLess(Meter meter, Value left, Value right, out bool less)
+    {
+        int order = CompareSimple(meter, left, right);
+        less = order < 0;
+        return order != Undecided || TryOrder(meter, left, right, "<", 0, out less);
+    }
 
     /// <summary>Evaluates an ordering comparison.</summary>
     /// <param name="meter">The meter to charge for long comparisons.</param>
@@ -15,8 +21,40 @@ internal static partial class PlainData
     /// <param name="holds">The result.</param>
     /// <returns>False if user code is needed to decide.</returns>
     /// <exception cref="ProgramError">TypeError: the values cannot be ordered.</exception>
-    public static bool TryOrder(Meter meter, Value left, Value right, string comparison, out bool holds) =>
-        TryOrder(meter, left, right, comparison, 0, out holds);
+    public static bool TryOrder(Meter meter, Value left, Value right, string comparison, out bool holds)
+    {
+        int order = CompareSimple(meter, left, right);
+        holds = Holds(order, comparison);
+        return order != Undecided || TryOrder(meter, left, right, comparison, 0, out holds);
+    }
+
+    private const int Undecided = 2;
+
+    /// <summary>Orders the usual sort keys: numbers, short strings, and short tuples of those.</summary>
+    /// <returns>-1, 0, 1, or <see cref="Undecided"/> for any other values.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int CompareSimple(Meter meter, Value left, Value right) =>
+        left.Ref is TupleObject tuple && right.Ref is TupleObject other ? CompareTuples(meter, tuple, other) : CompareScalars(left, right);
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int CompareScalars(Value left, Value right)
+    {
+        if (left.IsInteger && right.IsInteger) return left.Bits < right.Bits ? -1 : left.Bits > right.Bits ? 1 : 0;
+        if (left.Ref is string { Length: < 64 } text) return right.Ref is string other ? CompareStrings(text, other) : Undecided;
+        return (left.IsFloat || left.IsIntegral) && (right.IsFloat || right.IsIntegral) ? CompareNumbers(left, right) : Undecided;
+    }
+
+    private static int CompareTuples(Meter meter, TupleObject left, TupleObject right)
+    {
+        if (left.Count > 8 || left.Class.HasUserOrdering || right.Class.HasUserOrdering) return Undecided;
+        ReadOnlySpan<Value> items = left.Items, others = right.Items;
+        for (int index = 0; index < items.Length && index < others.Length; index++)
+        {
+            if (CompareScalars(items[index], others[index]) is not 0 and var order) return order;
+            meter.Work(1);
+        }
+        return Math.Sign(items.Length - others.Length);
+    }
 
     /// <summary>
     /// Compares by code point, as Python does. An ordinal comparison would put surrogate pairs before U+E000 to U+FFFF.
@@ -79,19 +117,14 @@ internal static partial class PlainData
     private static bool IsSetLike(Value value) =>
         value.Ref is SetObject || value.Ref is DictViewObject view && view.Class != DictViewObject.Values;
 
-    private static bool HasUserOrdering(Value value) => value.Ref is HeapObject { Class.HasUserOrdering: true };
+    private static bool HasUserOrdering(Value value) => value.Object is { Class.HasUserOrdering: true };
 
     private static int Negate(int order) => order == 2 ? 2 : -order;
 
     /// <param name="order">Negative, 0 or positive, or 2 for unordered values such as NaN.</param>
     /// <param name="comparison">The operator.</param>
-    internal static bool Holds(int order, string comparison) => comparison switch
-    {
-        "<" => order < 0,
-        "<=" => order <= 0,
-        ">" => order > 0 && order != 2,
-        _ => order >= 0 && order != 2,
-    };
+    internal static bool Holds(int order, string comparison) =>
+        order == 0 ? comparison.Length == 2 : comparison[0] == '<' ? order < 0 : order > 0 && order != 2;
 
     private static bool TryOrderAll(
         Meter meter, ReadOnlySpan<Value> left, ReadOnlySpan<Value> right, string comparison, int depth, out bool holds)

@@ -83,6 +83,21 @@ public readonly struct Value
     /// <summary>The string if the value's type is exactly <c>str</c>; otherwise null.</summary>
     public string? String => Ref as string;
 
+    /// <summary>The heap object, or null for a string, an inline value or an unbound one.</summary>
+    /// <remarks>Two exact type tests are several times as fast as a cast to a base class, which walks the hierarchy.</remarks>
+    internal HeapObject? Object
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => Ref is null || Ref.GetType() == IntegerTag.GetType() || Ref.GetType() == typeof(string) ? null : Unsafe.As<HeapObject>(Ref);
+    }
+
+    /// <summary>The dict or set, or null for any other value.</summary>
+    internal HashTable? Table
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => Ref is DictObject or SetObject ? Unsafe.As<HashTable>(Ref) : null;
+    }
+
     /// <summary>Returns the most compact representation of an integer: inline if it fits in 64 bits.</summary>
     internal static Value Of(BigInteger number) =>
         number >= long.MinValue && number <= long.MaxValue

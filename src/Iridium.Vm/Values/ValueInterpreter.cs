@@ -283,25 +283,31 @@ internal static unsafe partial class ValueInterpreter
                 Comparison:
                     if (!Compare(ref r, op->A, op->B, op->C, op->Plain)) goto Slow;
                     break;
-                case (byte)Opcode.Is:
-                {
-                    // Handles None, booleans and most objects. Strings and large integers can be equal without being
-                    // the same object.
-                    ref Value x = ref At(ref r, op->B);
-                    ref Value y = ref At(ref r, op->C);
-                    if (x.Ref != Value.NoneTag && y.Ref != Value.NoneTag) goto Slow;
-                    At(ref r, op->A) = x.Ref == y.Ref;
+                case (byte)Opcode.Is or (byte)Opcode.Isnot:
+                    if (!Is(ref r, op->A, op->B, op->C, op->Plain)) goto Slow;
                     break;
-                }
-                case (byte)Opcode.Isnot:
-                {
-                    ref Value x = ref At(ref r, op->B);
-                    ref Value y = ref At(ref r, op->C);
-                    if (x.Ref != Value.NoneTag && y.Ref != Value.NoneTag) goto Slow;
-                    At(ref r, op->A) = x.Ref != y.Ref;
+                case (byte)Opcode.Neg:
+                    if (!Negate(ref r, op->A, op->B)) goto Slow;
                     break;
-                }
-
+                case (byte)Opcode.Pow:
+                    if (!Square(ref r, op->A, op->B, op->C)) goto Slow;
+                    break;
+                case (byte)Opcode.Unbind:
+                    Clear(ref r, op->A);
+                    break;
+                case (byte)Opcode.Prelude:
+                    if (!Prelude(ref r, machine, op->A, op->E)) goto Slow;
+                    break;
+                case (byte)Opcode.List:
+                    if (!List(ref r, machine, op->A, op->B, op->D)) goto Slow;
+                    break;
+                case (byte)Opcode.Iter:
+                    if (op->C != 0 || !Iterate(ref r, machine, op->A, op->B)) goto Slow;
+                    break;
+                case Special.SliceItem:
+                    if (!Slice(ref r, machine, op[1].A, op[1].B, op->B)) goto Slow;
+                    op++;
+                    break;
                 case Special.CompareJump + 0:
                 {
                     ref Value x = ref At(ref r, op->B);
@@ -464,8 +470,13 @@ internal static unsafe partial class ValueInterpreter
                     goto Switched;
                 }
                 case (byte)Opcode.Yield:
+                {
+                    int spent = machine.TryYieldInPlace(ref r, op, budget);
+                    budget -= spent;
+                    if (spent > 0) break;
                     if (!machine.TryYield(op, budget)) goto Slow;
                     goto Switched;
+                }
 
                 case (byte)Opcode.Getattr:
                     if (!GetAttribute(ref r, machine, op->A, op->B, op->E)) goto Slow;
@@ -473,7 +484,7 @@ internal static unsafe partial class ValueInterpreter
                 case (byte)Opcode.Setattr:
                     if (!SetAttribute(ref r, machine, op->A, op->B, op->E)) goto Slow;
                     break;
-                case (byte)Opcode.Method:
+                case (byte)Opcode.Method or (byte)Opcode.Special:
                     if (!Method(ref r, machine, op->A, op->B, op->E)) goto Slow;
                     break;
                 case (byte)Opcode.Getitem:
@@ -486,7 +497,7 @@ internal static unsafe partial class ValueInterpreter
                     if (!Unpack(ref r, machine, op->A, op->B, op->D)) goto Slow;
                     break;
                 case (byte)Opcode.Append:
-                    if (!Append(ref r, op->A, op->B)) goto Slow;
+                    if (!Append(ref r, machine, op->A, op->B)) goto Slow;
                     break;
 
                 case (byte)Opcode.Callv:
@@ -582,7 +593,7 @@ internal static unsafe partial class ValueInterpreter
             machine.Next = op;
             machine.Budget = budget;
             machine.Meter.BeginInstruction();
-            if (machine.CallNative(op))
+            if (machine.CallRegisters(op))
             {
                 if (!machine.SettleAfter(op)) return;
                 budget = machine.Budget;

@@ -21,7 +21,7 @@ internal static class IterationFunctions
         { "_permute", "items, places, /", StepwiseSort.Permute },
         { "_add_all", "total, items, /", AddAll },
         { "_add", "total, item, /", Add },
-        { "_total", "total, /", static (ref call) => call.Object<RunningTotal>(0).ChargeResult(call.Meter) },
+        { "_total", "total, /", static (ref call) => call[0].Ref is RunningTotal total ? total.ChargeResult(call.Meter) : call[0] },
         { "_new_total", "start, /", static (ref call) => new RunningTotal(call[0]) },
     };
 
@@ -32,12 +32,8 @@ internal static class IterationFunctions
         {
             case string text:
                 return call.Meter.CodePoints.Length(text);
-            case ListObject { Class.IsBuiltIn: true } list:
-                return list.Count;
-            case HashTable { Class.IsBuiltIn: true } table:
-                return table.Count;
-            case TupleObject { Class.IsBuiltIn: true } tuple:
-                return tuple.Count;
+            case HeapObject { PlainLength: >= 0 and var length } item when !item.Class.Has(ClassTraits.Length):
+                return length;
         }
         Value method = call.Machine.FindMember(value, "__len__");
         if (!method.IsBound) return call.Raise(ErrorKind.TypeError, $"object of type '{Classes.Of(value).FullName}' has no len()");

@@ -272,15 +272,14 @@ def any_item(*sources):
 
 def choose_item(name, source, key, has_default, default):
     is_first = True
+    is_max = name == "max"
     best = best_key = None
     for item in source:
         item_key = item if key is None else key(item)
-        if is_first:
+        if is_first or (item_key > best_key if is_max else item_key < best_key):
             is_first = False
-        elif not (item_key > best_key if name == "max" else item_key < best_key):
-            continue
-        best = item
-        best_key = item_key
+            best = item
+            best_key = item_key
     if not is_first:
         return best
     if has_default:
@@ -296,25 +295,10 @@ def sum_items(total, item, source):
 
 
 def sum_portions(source, total):
-    """Sums integers, then floats with compensated summation, then arbitrary values."""
-    source = iter(source)
-    is_a, whole = isinstance, int              # the prelude looks up nonlocal names on every use
-    if is_a(total, whole):
-        for item in source:
-            total = total + item
-            if not is_a(total, whole):
-                break
-        else:
-            return total
-    if type(total) is float:
-        running, add = _new_total(total), _add
-        for item in source:
-            if not add(running, item):
-                return sum_items(_total(running), item, source)
-        return _total(running)
+    total = _new_total(total)
     for item in source:
         total = total + item
-    return total
+    return _total(total)
 
 
 def generator_of_type(cls, function, arguments):

@@ -188,6 +188,25 @@ internal sealed unsafe partial class BodyCompiler
         _il.Emit(OpCodes.Ret);
     }
 
+    private void WriteYieldInPlace(int index, Op* op)
+    {
+        LoadMachine();
+        _il.Emit(OpCodes.Ldarg_2);
+        Load(op);
+        LoadFuel(0);
+        _il.Emit(OpCodes.Ldc_I8, (long)_body.Start);
+        _il.Emit(OpCodes.Add);
+        _il.Emit(OpCodes.Call, typeof(ValueMachine).GetMethod(nameof(ValueMachine.TryYieldInPlace), Any)!);
+        _il.Emit(OpCodes.Stloc, _item);
+        _il.Emit(OpCodes.Ldarg_3);
+        _il.Emit(OpCodes.Ldloc, _item);
+        _il.Emit(OpCodes.Conv_I8);
+        _il.Emit(OpCodes.Sub);
+        _il.Emit(OpCodes.Starg_S, (byte)3);
+        _il.Emit(OpCodes.Ldloc, _item);
+        _il.Emit(OpCodes.Brtrue, _entries[index + 1]);
+    }
+
     /// <summary>Emits a return to a compiled caller. Falls through for any other caller.</summary>
     private void WriteReturn(int index, Op* op, int instructions)
     {

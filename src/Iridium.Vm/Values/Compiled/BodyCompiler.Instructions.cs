@@ -36,6 +36,10 @@ internal sealed unsafe partial class BodyCompiler
                 CallWithMachine(nameof(FastPaths.NextPair), op[1].A, op->B);
                 _il.Emit(OpCodes.Brtrue, _entries[index + 2]);
                 break;
+            case Special.SliceItem:
+                CallWithMachine(nameof(FastPaths.Slice), op[1].A, op[1].B, op->B);
+                _il.Emit(OpCodes.Brtrue, _entries[index + 2]);
+                break;
             case Special.MultiplyConstant:
                 TryConstant(op, index, nameof(FastPaths.MultiplyBy));
                 return;
@@ -89,13 +93,13 @@ internal sealed unsafe partial class BodyCompiler
                 _il.Emit(OpCodes.Conv_I8);
                 _il.Emit(OpCodes.Call, Member(nameof(FastPaths.Boolean)));
                 break;
-            case Opcode.Is or Opcode.Isnot:
-                _il.Emit(OpCodes.Ldarg_2);
-                foreach (int operand in (ReadOnlySpan<int>)[op->A, op->B, op->C]) _il.Emit(OpCodes.Ldc_I4, operand);
-                _il.Emit(OpCodes.Ldc_I8, op->Plain == Opcode.Is ? 1L : 0L);
-                _il.Emit(OpCodes.Call, Member(nameof(FastPaths.IsNone)));
-                _il.Emit(OpCodes.Brfalse, Slow(index));
-                break;
+            case Opcode.Is or Opcode.Isnot: Try(index, nameof(FastPaths.Is), op->A, op->B, op->C, (int)op->Plain); break;
+            case Opcode.Neg: Try(index, nameof(FastPaths.Negate), op->A, op->B); break;
+            case Opcode.Pow: Try(index, nameof(FastPaths.Square), op->A, op->B, op->C); break;
+            case Opcode.Unbind: Call(nameof(FastPaths.Clear), op->A); break;
+            case Opcode.Prelude: TryWithMachine(index, nameof(FastPaths.Prelude), op->A, op->E); break;
+            case Opcode.List: TryWithMachine(index, nameof(FastPaths.List), op->A, op->B, op->D); break;
+            case Opcode.Iter when op->C == 0: TryWithMachine(index, nameof(FastPaths.Iterate), op->A, op->B); break;
             case Opcode.Jump: Jump(index, op); break;
             case Opcode.Jumpf or Opcode.Jumpt:
                 Call(nameof(FastPaths.Truth), op->A);
@@ -121,17 +125,20 @@ internal sealed unsafe partial class BodyCompiler
                 break;
             case Opcode.Getattr: TryWithMachine(index, nameof(FastPaths.GetAttribute), op->A, op->B, op->E); break;
             case Opcode.Setattr: TryWithMachine(index, nameof(FastPaths.SetAttribute), op->A, op->B, op->E); break;
-            case Opcode.Method: TryWithMachine(index, nameof(FastPaths.Method), op->A, op->B, op->E); break;
+            case Opcode.Method or Opcode.Special: TryWithMachine(index, nameof(FastPaths.Method), op->A, op->B, op->E); break;
             case Opcode.Getitem: TryWithMachine(index, nameof(FastPaths.GetItem), op->A, op->B, op->C); break;
             case Opcode.Setitem: TryWithMachine(index, nameof(FastPaths.SetItem), op->A, op->B, op->C); break;
             case Opcode.Unpack: TryWithMachine(index, nameof(FastPaths.Unpack), op->A, op->B, op->D); break;
-            case Opcode.Append: Try(index, nameof(FastPaths.Append), op->A, op->B); break;
+            case Opcode.Append: TryWithMachine(index, nameof(FastPaths.Append), op->A, op->B); break;
             case Opcode.Callv: WriteCall(index, op); break;
             case Opcode.Return:
                 WriteReturn(index, op, 1);
                 WriteTransfer(index, op, nameof(ValueMachine.TryReturn));
                 break;
-            case Opcode.Yield: WriteTransfer(index, op, nameof(ValueMachine.TryYield)); break;
+            case Opcode.Yield:
+                WriteYieldInPlace(index, op);
+                WriteTransfer(index, op, nameof(ValueMachine.TryYield));
+                break;
             default:
                 _isOftenSlow[index] = true;
                 _il.Emit(OpCodes.Br, Slow(index));

@@ -39,11 +39,6 @@ internal sealed unsafe class CompiledBody
     /// <summary>The number of arguments in a direct call, or -1 if direct calls are not possible.</summary>
     public readonly int Arguments;
 
-    /// <summary>
-    /// The number of parameters that <see cref="FastPaths.Bind"/> must fill, or -1 if the machine must bind them.
-    /// </summary>
-    public readonly int Parameters;
-
     public readonly int Registers;
 
     public readonly BodyCode Code;
@@ -54,7 +49,6 @@ internal sealed unsafe class CompiledBody
     public CompiledBody(FunctionBody body, Func<CompiledBody, BodyCode> compile)
     {
         Arguments = body.PlainArguments;
-        Parameters = body.Code.Parameters.Length == body.Code.Positional && !body.MakesGenerator ? body.Code.Positional : -1;
         Registers = body.Registers;
         _start = body.Start;
         _length = body.Code.Length;
@@ -84,8 +78,7 @@ internal sealed unsafe class CompiledBody
         int depth = machine.Depth;
         int shallowest = machine.Shallowest;
         machine.Shallowest = depth;
-        bool isNative = op->Plain == Opcode.Callv && op->D == -1 && machine.Register(op->A).Ref is not FunctionObject;
-        bool isDone = isNative ? machine.CallNative(op) : op->Plain == Opcode.Next ? machine.NextItem(op) : machine.Execute(op);
+        bool isDone = op->Plain == Opcode.Callv ? machine.CallRegisters(op) : machine.Execute(op);
         int next = !isDone ? Reenter(machine, depth) : machine.SettleAfter(op) ? at + 1 : -1;
         machine.Shallowest = Math.Min(machine.Shallowest, shallowest);
         return next;

@@ -31,14 +31,10 @@ internal static unsafe partial class FastPaths
     public static object? MethodOf(ref Value r, ValueMachine machine, int a, int b, int cache)
     {
         ref Value self = ref At(ref r, b);
-        ref InlineCache found = ref CacheOf(machine, cache);
-        if (self.Ref is InstanceObject instance)
-        {
-            if (found.MethodShape != instance.Shape) return null;
-        }
-        else if (!IsMethodOfBuiltIn(machine, self.Ref, ref found)) return null;
+        InlineCache found = CacheOf(machine, cache);
+        if (ShapeOf(machine, self) is not { } shape || found.MethodShape != shape) return null;
         Copy(ref At(ref r, a + Op.Bytes), ref self);
-        return found.Method;
+        return found.Member.Ref;
     }
 
     /// <summary>Stores a function that bypassed its register.</summary>
@@ -63,27 +59,8 @@ internal static unsafe partial class FastPaths
 
     /// <summary>Calls a native function that has an inline implementation.</summary>
     [MethodImpl(Inlined)]
-    public static bool TryNative(ref Value r, ValueMachine machine, object? callee, int a, int count)
-    {
-        if (callee is not NativeFunction native || native.FastPath == FastPath.None) return false;
-        ref Value first = ref At(ref r, a + Op.Bytes);
-        if (native.FastPath == FastPath.DictGet) return TryGet(ref first, count, ref At(ref r, a));
-        if (native.FastPath != FastPath.Append) return machine.TryFastPath(native.FastPath, ref first, count, ref At(ref r, a));
-        if (count != 2 || first.Ref is not ListObject list || list.Length == list.Array.Length) return false;
-        Store(ref Item(list.Array, list.Length++), ref Unsafe.Add(ref first, 1));
-        At(ref r, a) = Value.None;
-        return true;
-    }
-
-    /// <summary><c>dict.get</c>.</summary>
-    public static bool TryGet(ref Value first, int count, ref Value result)
-    {
-        if (first.Ref is not DictObject dict || count is not (2 or 3)) return false;
-        int index = dict.FindFast(ref Unsafe.Add(ref first, 1));
-        if (index >= 0) Store(ref result, ref dict.ItemAt(index));
-        else if (index == -1) result = count == 3 ? Unsafe.Add(ref first, 2) : Value.None;
-        return index != -2;
-    }
+    public static bool TryNative(ref Value r, ValueMachine machine, object? callee, int a, int count) =>
+        callee is NativeFunction { FastPath: not FastPath.None } native && TryBuiltIn(machine, native.FastPath, ref At(ref r, a + Op.Bytes), count, ref At(ref r, a));
 
     /// <summary>Pushes a frame. The caller has checked that there is room.</summary>
     [MethodImpl(Inlined)]
@@ -124,25 +101,35 @@ internal static unsafe partial class FastPaths
     /// </summary>
     public static CompiledBody? Bind(ref Value r, ValueMachine machine, object? callee, Op* op, int count)
     {
-        if (callee is not FunctionObject { Body: { Compiled: { } compiled, HasCallPrice: false } } function) return null;
-        int parameters = compiled.Parameters;
-        if (count > parameters || !HasFrame(machine, machine.Depth)
-            || !HasRegisters(machine, compiled, machine.Base, op->A / Op.Bytes + 1))
+        if (callee is not FunctionObject { Body: { Compiled: { } compiled, MakesGenerator: false, HasCallPrice: false } } function
+            || !HasFrame(machine, machine.Depth) || !HasRegisters(machine, compiled, machine.Base, op->A / Op.Bytes + 1))
             return null;
         ref Value first = ref At(ref r, op->A + Op.Bytes);
-        if (op->D >= 0)
-        {
-            if (!BindNames(ref first, function, count, ((TupleObject)machine.Constants[op->D].Ref!).Items)) return null;
-        }
-        else if (count < parameters)
-        {
-            ReadOnlySpan<Value> defaults = function.Defaults.Items;
-            if (parameters - count > defaults.Length) return null;
-            for (int place = count; place < parameters; place++)
-                Copy(ref Unsafe.Add(ref first, place), ref Unsafe.AsRef(in defaults[^(parameters - place)]));
-        }
-        foreach (CellObject cell in function.Cells) Unsafe.Add(ref first, parameters++) = cell;
+        if (!TryBind(ref first, function, count, op->D < 0 ? TupleObject.Empty : (TupleObject)machine.Constants[op->D].Ref!)) return null;
+        FillFrame(ref first, function);
         return compiled;
+    }
+
+    /// <summary>Moves the arguments of a valid call into the parameters' registers, if that is free. Any other call is left unchanged.</summary>
+    [MethodImpl(Inlined)]
+    internal static bool TryBind(ref Value first, FunctionObject function, int count, TupleObject names)
+    {
+        FunctionBody body = function.Body;
+        return count == body.FirstCell && count == body.Positional && names.Count == 0 || body.BindsFreely && BindNames(ref first, function, count, names.Items);
+    }
+
+    /// <summary>Sets the registers that follow the parameters: the captured cells, and variables that are not bound yet.</summary>
+    [MethodImpl(Inlined)]
+    internal static void FillFrame(ref Value first, FunctionObject function)
+    {
+        FunctionBody body = function.Body;
+        int register = body.FirstCell;
+        foreach (CellObject cell in function.Cells)
+        {
+            Value value = cell;
+            Copy(ref Unsafe.Add(ref first, register++), ref value);
+        }
+        while (register < body.Variables) Unsafe.Add(ref first, register++) = default;
     }
 
     /// <remarks>
@@ -152,20 +139,23 @@ internal static unsafe partial class FastPaths
     {
         FunctionCode code = function.Code;
         ReadOnlySpan<Value> defaults = function.Defaults.Items;
-        (int parameters, int positional, int found) = (code.Positional, count - names.Length, 0);
-        if (positional < code.PositionalOnly) return false;
-        ref Value sorted = ref Unsafe.Add(ref first, parameters);
+        (int parameters, int positional, int found) = (code.Parameters.Length, count - names.Length, 0);
+        if (positional > code.Positional || count > parameters) return false;
+        // Without keywords, nothing is overwritten.
+        ref Value sorted = ref Unsafe.Add(ref first, names.IsEmpty ? 0 : parameters);
         for (int place = positional; place < parameters; place++)
         {
-            int name = names.Length - 1;
+            int name = place < code.PositionalOnly ? -1 : names.Length - 1;
             while (name >= 0 && names[name].String != code.Parameters[place]) name--;
             if (name >= 0) found++;
-            else if (parameters - place > defaults.Length) return false;
-            Copy(ref Unsafe.Add(ref sorted, place), ref name >= 0
-                ? ref Unsafe.Add(ref first, positional + name) : ref Unsafe.AsRef(in defaults[^(parameters - place)]));
+            Value value = name >= 0 ? Unsafe.Add(ref first, positional + name)
+                : place >= code.Positional ? function.KeywordDefaults?.Get(code.Parameters[place]) ?? default
+                : code.Positional - place <= defaults.Length ? defaults[^(code.Positional - place)] : default;
+            if (!value.IsBound) return false;
+            Copy(ref Unsafe.Add(ref sorted, place), ref value);
         }
         if (found < names.Length) return false;
-        for (int place = positional; place < parameters; place++)
+        for (int place = positional; place < parameters && found > 0; place++)
             Copy(ref Unsafe.Add(ref first, place), ref Unsafe.Add(ref sorted, place));
         return true;
     }

@@ -35,8 +35,20 @@ internal static unsafe partial class FastPaths
     {
         if (x.Ref is string { Length: <= FreeLength } left && y.Ref is string right)
             return left == right ? Equal : isEquality ? Unequal : PlainData.CompareStrings(left, right) < 0 ? Less : Greater;
-        if (!BothFloat(ref x, ref y, out double a, out double b) || IsLarge(ref x) || IsLarge(ref y)) return Unknown;
+        if (x.IsInteger && y.IsInteger) return x.Bits < y.Bits ? Less : x.Bits > y.Bits ? Greater : Equal;
+        if (!BothFloat(ref x, ref y, out double a, out double b)) return isEquality ? RelateByIdentity(x, y) : Unknown;
+        if (IsLarge(ref x) || IsLarge(ref y)) return Unknown;
         return a < b ? Less : a > b ? Greater : a == b ? Equal : Unequal;
+    }
+
+    /// <summary>Equality of None, and of instances that do not define it.</summary>
+    private static int RelateByIdentity(Value x, Value y)
+    {
+        return IsOnlyItself(x) && (IsOnlyItself(y) || y.Object is null) || IsOnlyItself(y) && x.Object is null
+            ? x.Ref == y.Ref ? Equal : Unequal : Unknown;
+
+        static bool IsOnlyItself(Value value) => value.IsNone
+            || value.Ref is InstanceObject { Payload.IsBound: false } item && !item.Class.Has(ClassTraits.Equality | ClassTraits.Inequality);
     }
 
     /// <returns>1 for true, 0 for false, or -1 if a method must be called.</returns>
@@ -74,7 +86,7 @@ internal static unsafe partial class FastPaths
     };
 
     /// <remarks>A power raises on overflow, whereas a product becomes infinite.</remarks>
-    private static bool Square(ref Value r, int a, int b, int c) =>
+    public static bool Square(ref Value r, int a, int b, int c) =>
         IsInteger(ref r, c) && Bits(ref r, c) == 2 && (IsInteger(ref r, b) || Math.Abs(At(ref r, b).Float) < 1e150)
         && Multiply(ref r, a, b, b);
 
@@ -111,8 +123,9 @@ internal static unsafe partial class FastPaths
         ref Value item = ref At(ref r, b);
         int place = At(ref r, c).Ref switch
         {
-            DictObject { Class.IsBuiltIn: true } dict => dict.FindFast(ref item),
-            SetObject { Class.IsBuiltIn: true } set => set.FindFast(ref item),
+            DictObject dict when !dict.Class.Has(ClassTraits.Contains) => dict.FindFast(ref item),
+            SetObject set when !set.Class.Has(ClassTraits.Contains) => set.FindFast(ref item),
+            TupleObject { Count: <= 8, Class.IsBuiltIn: true } tuple => FindAmongFew(tuple.Items, ref item),
             string { Length: <= FreeSearch } text when item.Ref is string { Length: 1 } one => text.IndexOf(one[0]),
             _ => -2,
         };
@@ -121,13 +134,64 @@ internal static unsafe partial class FastPaths
         return true;
     }
 
+    /// <returns>The index, -1 if the item is absent, or -2 if a comparison needs the machine.</returns>
+    private static int FindAmongFew(ReadOnlySpan<Value> items, ref Value item)
+    {
+        // A NaN is found by identity, although it equals nothing.
+        if (item.IsFloat) return -2;
+        for (int index = 0; index < items.Length; index++)
+            if (Relate(ref item, ref Unsafe.AsRef(in items[index]), isEquality: true) is var relation && relation is Equal or Unknown)
+                return relation == Equal ? index : -2;
+        return -1;
+    }
+
+    /// <summary>SLICE and GETITEM. The slice object is charged for but never allocated.</summary>
+    public static bool Slice(ref Value r, ValueMachine machine, int a, int source, int bounds) =>
+        At(ref r, bounds + 2 * Op.Bytes).IsNone
+        && TrySlice(machine, ref At(ref r, a), At(ref r, source), At(ref r, bounds), At(ref r, bounds + Op.Bytes), ValueMachine.IteratorBytes);
+
+    /// <summary>Takes a slice of a string or a list, if the result is small enough to cost no fuel.</summary>
+    internal static bool TrySlice(ValueMachine machine, ref Value result, Value source, Value from, Value to, long extraBytes)
+    {
+        const int MaxBytes = 500;
+        var text = source.Ref as string;
+        var list = source.Ref as ListObject;
+        if (!(from.IsInteger || from.IsNone) || !(to.IsInteger || to.IsNone)) return false;
+        if (text is null ? list?.Shape != machine.ListShape : !machine.Meter.CodePoints.IsSimple(text)) return false;
+        int length = text?.Length ?? list!.Length;
+        int start = from.IsNone ? 0 : Bound(from.Bits), count = Math.Max(0, (to.IsNone ? length : Bound(to.Bits)) - start);
+        long bytes = text is null ? ListObject.BytesFor(count) : count <= 1 || count == length ? 0 : ValueMachine.StringBytes(count);
+        if (bytes > MaxBytes || !machine.Meter.HasRoom(bytes + extraBytes)) return false;
+        machine.Meter.TakeFromRoom(bytes + extraBytes);
+        if (text is null) result = new ListObject(ToArray(list!.Items.Slice(start, count)));
+        else result = count == 1 ? CodePoints.Of(text[start]) : text.Substring(start, count);
+        return true;
+
+        int Bound(long index) => (int)Math.Clamp(index < 0 ? index + length : index, 0, length);
+    }
+
+    /// <summary>LIST of a few items.</summary>
+    public static bool List(ref Value r, ValueMachine machine, int a, int b, int count)
+    {
+        if (count > 16 || !machine.Meter.HasRoom(ListObject.BytesFor(count))) return false;
+        machine.Meter.TakeFromRoom(ListObject.BytesFor(count));
+        At(ref r, a) = new ListObject(count == 0 ? [] : ToArray(MemoryMarshal.CreateReadOnlySpan(ref At(ref r, b), count)));
+        return true;
+    }
+
     private static bool GetAt(ValueMachine machine, ref Value result, object? source, long index)
     {
-        if (source is TupleObject tuple && tuple.Shape == machine.TupleShape && (ulong)index < (ulong)tuple.Count)
+        if (source is TupleObject tuple && (tuple.Shape == machine.TupleShape || !tuple.Class.Has(ClassTraits.GetItem)))
+        {
+            if (index < 0) index += tuple.Count;
+            if ((ulong)index >= (ulong)tuple.Count) return false;
             Store(ref result, ref Unsafe.AsRef(in tuple.Items[(int)index]));
-        else if (source is string text && (ulong)index < (ulong)text.Length && machine.Meter.CodePoints.IsSimple(text))
-            result = CodePoints.Of(text[(int)index]);
-        else return false;
+            return true;
+        }
+        if (source is not string text) return false;
+        if (index < 0) index += text.Length;
+        if ((ulong)index >= (ulong)text.Length || !machine.Meter.CodePoints.IsSimple(text)) return false;
+        result = CodePoints.Of(text[(int)index]);
         return true;
     }
 

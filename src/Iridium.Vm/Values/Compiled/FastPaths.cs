@@ -181,14 +181,14 @@ internal static unsafe partial class FastPaths
         return true;
     }
 
-    /// <summary>IS and ISNOT where one operand is None.</summary>
+    /// <summary>IS and ISNOT, unless both operands are of a type whose equal values count as the same object.</summary>
     [MethodImpl(Inlined)]
-    public static bool IsNone(ref Value r, int a, int b, int c, long same)
+    public static bool Is(ref Value r, int a, int b, int c, Opcode test)
     {
-        object? x = At(ref r, b).Ref;
-        object? y = At(ref r, c).Ref;
-        if (x != Value.NoneTag && y != Value.NoneTag) return false;
-        At(ref r, a) = new Value(Value.BooleanTag, x == y ? same : 1 - same);
+        ref Value x = ref At(ref r, b);
+        ref Value y = ref At(ref r, c);
+        if (y.Ref != Value.NoneTag && x.Ref is string or TupleObject or BytesObject or ByteArrayObject or BigIntegerObject) return false;
+        At(ref r, a) = (x.Ref == y.Ref && x.Bits == y.Bits) == (test == Opcode.Is);
         return true;
     }
 
@@ -207,31 +207,63 @@ internal static unsafe partial class FastPaths
         }
         if (iterator.Kind != IteratorKind.List || iterator.Source.Ref is not ListObject list
             || (ulong)iterator.Position >= (ulong)list.Length)
-            return iterator.TryTakePlain(ref At(ref r, a)) ? 1 : -1;
+            return NextOfOther(iterator, ref At(ref r, a));
         Copy(ref At(ref r, a), ref Item(list.Array, (int)iterator.Position++));
         return 1;
+    }
+
+    private static int NextOfOther(IteratorObject iterator, ref Value item) => iterator.TryTakePlain(ref item) ? 1 : iterator.TryEnd() ? 0 : -1;
+
+    /// <summary>ITER over built-in data or a generator.</summary>
+    public static bool Iterate(ref Value r, ValueMachine machine, int a, int b)
+    {
+        Value source = At(ref r, b);
+        if (source.Object is { Class.IsBuiltIn: false } || !machine.Meter.HasRoom(ValueMachine.IteratorBytes)) return false;
+        if (IteratorObject.Over(source) is { } iterator)
+        {
+            machine.Meter.TakeFromRoom(ValueMachine.IteratorBytes);
+            At(ref r, a) = iterator;
+        }
+        else if (source.Ref is IteratorObject || source.Ref is GeneratorObject generator && generator.Class == Classes.Generator) Copy(ref At(ref r, a), ref source);
+        else return false;
+        return true;
+    }
+
+    [MethodImpl(Inlined)]
+    public static bool Negate(ref Value r, int a, int b)
+    {
+        ref Value x = ref At(ref r, b);
+        if (x.IsInteger && x.Bits != long.MinValue) At(ref r, a) = -x.Bits;
+        else if (x.IsFloat) At(ref r, a) = -x.Float;
+        else return false;
+        return true;
     }
 
     [MethodImpl(Inlined)]
     public static bool GetAttribute(ref Value r, ValueMachine machine, int a, int b, int cache)
     {
-        if (At(ref r, b).Ref is not InstanceObject instance) return false;
-        ref InlineCache found = ref CacheOf(machine, cache);
-        if (found.SlotShape != instance.Shape) return false;
+        InlineCache found = CacheOf(machine, cache);
+        if (At(ref r, b).Ref is not InstanceObject instance || found.SlotShape != instance.Shape)
+            return ReadCached(machine, found, ref At(ref r, a), At(ref r, b));
         Copy(ref At(ref r, a), ref Item(instance.Slots, found.Slot));
+        return true;
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static bool ReadCached(ValueMachine machine, InlineCache caches, ref Value result, Value target)
+    {
+        if (target.Object is not { } item || caches.For(item.Shape)?.Read(machine, item) is not { IsBound: true } found) return false;
+        Store(ref result, ref found);
         return true;
     }
 
     [MethodImpl(Inlined)]
     public static bool SetAttribute(ref Value r, ValueMachine machine, int a, int b, int cache)
     {
-        if (At(ref r, a).Ref is not InstanceObject instance) return false;
-        ref InlineCache found = ref CacheOf(machine, cache);
-        if (found.SlotShape != instance.Shape)
-        {
-            if (found.Before != instance.Shape || (uint)found.Slot >= (uint)instance.Slots.Length) return false;
-            instance.Shape = found.After!;
-        }
+        if (At(ref r, a).Ref is not InstanceObject instance || CacheOf(machine, cache).For(instance.Shape) is not { } found
+            || (uint)found.Slot >= (uint)instance.Slots.Length)
+            return false;
+        if (found.After != instance.Shape) instance.Shape = found.After!;
         Copy(ref Item(instance.Slots, found.Slot), ref At(ref r, b));
         return true;
     }
@@ -240,26 +272,30 @@ internal static unsafe partial class FastPaths
     public static bool Method(ref Value r, ValueMachine machine, int a, int b, int cache)
     {
         ref Value self = ref At(ref r, b);
-        ref InlineCache found = ref CacheOf(machine, cache);
-        if (self.Ref is InstanceObject instance)
-        {
-            if (found.MethodShape != instance.Shape) return false;
-        }
-        else if (!IsMethodOfBuiltIn(machine, self.Ref, ref found)) return false;
         ref Value callee = ref At(ref r, a);
+        InlineCache found = CacheOf(machine, cache);
+        if (ShapeOf(machine, self) is not { } shape) return false;
+        if (found.MethodShape != shape) return LoadCached(machine, found, shape, self, ref callee);
         Copy(ref Unsafe.Add(ref callee, 1), ref self);
-        callee = new Value(found.Method, 0);
+        Copy(ref callee, ref found.Member);
         return true;
     }
 
-    [MethodImpl(Inlined)]
-    private static bool IsMethodOfBuiltIn(ValueMachine machine, object? self, ref InlineCache found) =>
-        self is ListObject or DictObject
-            ? found.MethodShape == Unsafe.As<HeapObject>(self).Shape : IsMethodOfOther(machine, self, ref found);
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static bool LoadCached(ValueMachine machine, InlineCache caches, Shape shape, Value self, ref Value callee) =>
+        caches.For(shape) is { } found && found.TryLoadCallee(machine, self, ref callee);
 
-    private static bool IsMethodOfOther(ValueMachine machine, object? self, ref InlineCache found) => self is string
-        ? found.MethodShape == machine.StringShape
-        : !IsTag(self) && found.MethodShape == Unsafe.As<HeapObject>(self!).Shape;
+    [MethodImpl(Inlined)]
+    public static bool Prelude(ref Value r, ValueMachine machine, int a, int cache)
+    {
+        ref Value member = ref CacheOf(machine, cache).Member;
+        if (member.IsBound) Copy(ref At(ref r, a), ref member);
+        return member.IsBound;
+    }
+
+    /// <summary>Returns the key for inline caches, or null for a number or None.</summary>
+    [MethodImpl(Inlined)]
+    internal static Shape? ShapeOf(ValueMachine machine, Value value) => value.Ref is string ? machine.StringShape : value.Object?.Shape;
 
     [MethodImpl(Inlined)]
     public static bool GetItem(ref Value r, ValueMachine machine, int a, int b, int c)
@@ -277,7 +313,7 @@ internal static unsafe partial class FastPaths
     private static bool GetFromOther(ValueMachine machine, ref Value result, ref Value source, ref Value key)
     {
         if (source.Ref is not DictObject dict) return key.IsInteger && GetAt(machine, ref result, source.Ref, key.Bits);
-        if (!machine.IsPlain(dict)) return false;
+        if (dict.Shape != machine.DictShape && dict.Class.Has(ClassTraits.GetItem)) return false;
         int place = dict.FindFast(ref key);
         if (place < 0) return false;
         Store(ref result, ref dict.ItemAt(place));
@@ -299,7 +335,7 @@ internal static unsafe partial class FastPaths
 
     private static bool SetInDict(ValueMachine machine, ref Value target, ref Value key, ref Value item)
     {
-        if (target.Ref is not DictObject dict || !machine.IsPlain(dict)) return false;
+        if (target.Ref is not DictObject dict || dict.Shape != machine.DictShape && dict.Class.Has(ClassTraits.SetItem)) return false;
         int place = dict.FindFast(ref key);
         if (place < 0) return false;
         Copy(ref dict.ItemAt(place), ref item);
@@ -309,7 +345,7 @@ internal static unsafe partial class FastPaths
     public static bool Unpack(ref Value r, ValueMachine machine, int a, int b, int count)
     {
         ReadOnlySpan<Value> items;
-        if (At(ref r, b).Ref is TupleObject tuple && tuple.Shape == machine.TupleShape) items = tuple.Items;
+        if (At(ref r, b).Ref is TupleObject tuple && (tuple.Shape == machine.TupleShape || !tuple.Class.Has(ClassTraits.Iteration))) items = tuple.Items;
         else if (At(ref r, b).Ref is ListObject list && list.Shape == machine.ListShape) items = list.Items;
         else return false;
         if (items.Length != count) return false;
@@ -320,22 +356,32 @@ internal static unsafe partial class FastPaths
     }
 
     [MethodImpl(Inlined)]
-    public static bool Append(ref Value r, int a, int b)
-    {
-        if (At(ref r, a).Ref is not ListObject list || list.Length == list.Array.Length) return false;
-        Store(ref Item(list.Array, list.Length++), ref At(ref r, b));
-        return true;
-    }
+    public static bool Append(ref Value r, ValueMachine machine, int a, int b) =>
+        At(ref r, a).Ref is ListObject list && TryAppend(machine, list, ref At(ref r, b));
 
     [MethodImpl(Inlined)]
     internal static ref Value Item(Value[] items, int index) =>
         ref Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(items), index);
 
     [MethodImpl(Inlined)]
-    internal static ref InlineCache CacheOf(ValueMachine machine, int number) =>
-        ref Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(
+    internal static InlineCache CacheOf(ValueMachine machine, int number) =>
+        Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(
             Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(machine.Caches), number >> InlineCache.PageBits)),
             number & ((1 << InlineCache.PageBits) - 1));
+
+    /// <summary>Copies between spans that do not overlap. For a few values, a loop is faster than the runtime's bulk copy.</summary>
+    internal static void CopyAll(ReadOnlySpan<Value> from, Span<Value> to)
+    {
+        if (from.Length > 6) from.CopyTo(to);
+        else for (int index = 0; index < from.Length; index++) Store(ref to[index], ref Unsafe.AsRef(in from[index]));
+    }
+
+    internal static Value[] ToArray(ReadOnlySpan<Value> items)
+    {
+        var array = new Value[items.Length];
+        CopyAll(items, array);
+        return array;
+    }
 
     /// <summary>Skips the write barrier when the tag is unchanged, as when a number replaces a number.</summary>
     [MethodImpl(Inlined)]
@@ -355,18 +401,20 @@ internal static unsafe partial class FastPaths
         else to = from;
     }
 
-    /// <summary>Whether a reference is the tag of an inline value, or null for an unbound one.</summary>
-    [MethodImpl(Inlined)]
-    internal static bool IsTag(object? reference) => reference is null || reference == Value.IntegerTag
-        || reference == Value.FloatTag || reference == Value.BooleanTag || reference == Value.NoneTag;
-
     public static bool IsLarge(ref Value number) => number.Ref == Value.IntegerTag && Math.Abs(number.Bits / 2) >= 1L << 52;
 
     [MethodImpl(Inlined)]
     private static bool AddFloats(ref Value result, ref Value x, ref Value y)
     {
-        if (!BothFloat(ref x, ref y, out double a, out double b)) return false;
+        if (!BothFloat(ref x, ref y, out double a, out double b)) return x.Ref is RunningTotal && AddToTotal(ref result, ref x, y);
         result = a + b;
+        return true;
+    }
+
+    private static bool AddToTotal(ref Value result, ref Value total, Value item)
+    {
+        if (!Unsafe.As<RunningTotal>(total.Ref!).TryAddInline(item)) return false;
+        Copy(ref result, ref total);
         return true;
     }
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
@@ -47,9 +48,18 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     public ProgramCode Program { get; private set; } = null!;
 
     /// <summary>The register of the first captured cell.</summary>
-    public int FirstCell => Code.Parameters.Length;
+    public readonly int FirstCell = code.Parameters.Length;
 
-    public bool MakesGenerator => Code.IsGenerator || Code.IsCoroutine;
+    /// <summary>The number of parameters that can be passed by position.</summary>
+    public readonly int Positional = code.Positional;
+
+    /// <summary>Whether binding arguments is free and allocates nothing: the signature is short and has no stars that collect.</summary>
+    public bool BindsFreely => KeywordFuel == 0 && !Code.TakesRest && !Code.TakesKeywords;
+
+    public readonly bool MakesGenerator = code.IsGenerator || code.IsCoroutine;
+
+    /// <summary>Whether this is a generator whose saved registers matter only once it is suspended. See <see cref="LoopBody"/>.</summary>
+    public readonly bool MayYieldInPlace = code.IsGenerator && !code.IsCoroutine && !code.Name.StartsWith(ValueMachine.ResumablePrefix, StringComparison.Ordinal);
 
     /// <summary>The index of the function's first inline cache.</summary>
     public int FirstCache { get; set; }
@@ -61,9 +71,14 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     }
 
     /// <summary>Decodes the code if this is the first call.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Prepare()
     {
-        if (_isReady) return;
+        if (!_isReady) Decode();
+    }
+
+    private void Decode()
+    {
         lock (this)
         {
             if (_isReady) return;

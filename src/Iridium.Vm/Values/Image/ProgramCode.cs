@@ -16,6 +16,10 @@ internal sealed unsafe class ProgramCode
 
     private readonly byte[] _code;
 
+    /// <summary>The index in <see cref="Functions"/> for each instruction.</summary>
+    private readonly int[] _functionOf;
+    private readonly NameMap _preludeNames;
+
     private const int MaxCompiled = 20_000;
 
     private CompiledBody?[]? _compiled;
@@ -47,7 +51,15 @@ internal sealed unsafe class ProgramCode
         _code = code;
         _ops = GC.AllocateArray<Op>(code.Length / InstructionBytes + 1, pinned: true);
         Ops = (Op*)Unsafe.AsPointer(ref MemoryMarshal.GetArrayDataReference(_ops));
-        foreach (FunctionBody function in functions) function.Place(this);
+        _functionOf = new int[_ops.Length];
+        _functionOf[^1] = functions.Length - 1;
+        for (int number = 0; number < functions.Length; number++)
+        {
+            functions[number].Place(this);
+            _functionOf.AsSpan(functions[number].Code.Start, functions[number].Code.Length).Fill(number);
+        }
+        _preludeNames = new NameMap(prelude.Count + 1);
+        foreach (string name in prelude.Keys) _preludeNames.TryAdd(name, default);
     }
 
     public ILibrary Library { get; }
@@ -108,17 +120,9 @@ internal sealed unsafe class ProgramCode
         _code.AsSpan(function.Start * InstructionBytes, function.Length * InstructionBytes);
 
     /// <summary>The function that an instruction belongs to.</summary>
-    public FunctionBody FunctionAt(Op* op)
-    {
-        int low = 0;
-        for (int high = Functions.Length - 1; low < high;)
-        {
-            int middle = (low + high + 1) / 2;
-            if (Functions[middle].Start <= op) low = middle;
-            else high = middle - 1;
-        }
-        return Functions[low];
-    }
+    public FunctionBody FunctionAt(Op* op) => Functions[_functionOf[(int)Math.Clamp(op - Ops, 0, _functionOf.Length - 1)]];
+
+    public bool HasPrelude(string name) => _preludeNames.TryGet(name, out _) || _preludeNames.IsIncomplete && Prelude.ContainsKey(name);
 
     /// <summary>The compiled code that an instruction belongs to.</summary>
     public CompiledBody? CompiledAt(Op* op) => _compiled?[op - Ops];

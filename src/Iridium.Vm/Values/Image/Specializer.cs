@@ -34,6 +34,9 @@ internal static class Special
 
     /// <summary>NEXT followed by UNPACK into two registers.</summary>
     public const byte NextPair = 210;
+
+    /// <summary>SLICE followed by GETITEM with it as the key.</summary>
+    public const byte SliceItem = 211;
 }
 
 /// <summary>Selects the fastest operation for each instruction.</summary>
@@ -57,6 +60,9 @@ internal static class Specializer
                     break;
                 case Opcode.Int:
                     Load(ref op, op.D);
+                    break;
+                case Opcode.Next:
+                    LoopBodies.Classify(ops, index);
                     break;
                 case Opcode.Callv:
                     if (op.D != -1) op.Code = Special.CallNamed;
@@ -89,6 +95,9 @@ internal static class Specializer
         if (ops[0].Plain == Opcode.Next && ops[1] is { Plain: Opcode.Unpack, D: 2 } && ops[1].B == ops[0].A
             && (ops[1].A == ops[0].A || !IsLiveAt(live, 2, ops[0].A)))
             return Special.NextPair;
+        if (ops[0].Plain == Opcode.Slice && ops[1].Plain == Opcode.Getitem && ops[1].C == ops[0].A && ops[1].B != ops[0].A
+            && (ops[1].A == ops[0].A || !IsLiveAt(live, 2, ops[0].A)))
+            return Special.SliceItem;
         if (ops[0].Code == Special.None && ops[1].Plain == Opcode.Return && ops[1].A == ops[0].A) return Special.ReturnNone;
         if (ops[0].Code != Special.Integer || ops[1].C != ops[0].A || ops[1].B == ops[0].A) return null;
         bool isSeen = ops[1].A != ops[0].A && live[2].Contains(ops[0].A / Op.Bytes);

@@ -9,11 +9,13 @@ internal sealed class LibraryIndex
     private static readonly ConditionalWeakTable<ILibrary, LibraryIndex> Known = [];
 
     private readonly ILibrary _library;
+    private readonly NameMap _builtIns;
     private readonly System.Collections.Concurrent.ConcurrentDictionary<ClassObject, FrozenDictionary<string, Value>> _members = [];
 
     private LibraryIndex(ILibrary library)
     {
         _library = library;
+        _builtIns = MapOf(library.BuiltIns);
         // Errors and snapshots identify a function by its owner.
         foreach ((ClassObject type, IReadOnlyDictionary<string, Value> members) in library.Members) Own(type.Name, members);
         foreach (IReadOnlyDictionary<string, Value> members in library.Members.Values)
@@ -25,6 +27,10 @@ internal sealed class LibraryIndex
         SetFastPath(library.Members.GetValueOrDefault(Classes.Set), "add", FastPath.SetAdd);
         SetFastPath(library.Members.GetValueOrDefault(Classes.Str), "__new__", FastPath.NewString);
         SetFastPath(library.Members.GetValueOrDefault(Classes.Of(ErrorKind.BaseException)), "__new__", FastPath.NewException);
+        SetFastPath(library.Members.GetValueOrDefault(Classes.List), "pop", FastPath.ListPop);
+        SetFastPath(library.Members.GetValueOrDefault(Classes.Int), "__new__", FastPath.NewInteger);
+        SetFastPath(library.Members.GetValueOrDefault(Classes.Range), "__new__", FastPath.NewRange);
+        SetFastPath(library.Members.GetValueOrDefault(Classes.Type), "__new__", FastPath.TypeOf);
         SetFastPath(library.BuiltIns, "abs", FastPath.Absolute);
         SetFastPath(library.BuiltIns, "min", FastPath.Minimum);
         SetFastPath(library.BuiltIns, "max", FastPath.Maximum);
@@ -64,7 +70,27 @@ internal sealed class LibraryIndex
     public static LibraryIndex Of(ILibrary library) => Known.GetValue(library, static library => new LibraryIndex(library));
 
     /// <summary>Finds a member of a built-in type or its bases, or returns an unbound value.</summary>
-    public Value Find(ClassObject type, string name) => Of(type).GetValueOrDefault(name);
+    public Value Find(ClassObject type, string name)
+    {
+        NameMap members = type.BuiltInMembers is { } known && known.Index == this ? known.Members : Attach(type);
+        return members.TryGet(name, out Value member) || !members.IsIncomplete ? member : Of(type).GetValueOrDefault(name);
+    }
+
+    /// <summary>Finds a built-in function or type, or returns an unbound value.</summary>
+    public Value FindBuiltIn(string name) =>
+        _builtIns.TryGet(name, out Value value) ? value : _library.BuiltIns.GetValueOrDefault(name);
+
+    private NameMap Attach(ClassObject type) => (type.BuiltInMembers = new TypeMembers(this, MapOf(Of(type)))).Members;
+
+    private static NameMap MapOf(IReadOnlyDictionary<string, Value> members)
+    {
+        var map = new NameMap(members.Count + 4);
+        foreach ((string name, Value member) in members) map.TryAdd(name, member);
+        return map;
+    }
+
+    /// <summary>A built-in type's members in one library. Types are shared by all libraries of a process.</summary>
+    internal sealed record TypeMembers(LibraryIndex Index, NameMap Members);
 
     public FrozenDictionary<string, Value> Of(ClassObject type) =>
         _members.TryGetValue(type, out FrozenDictionary<string, Value>? members) ? members : _members.GetOrAdd(type, Collect(type));

@@ -8,6 +8,45 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
     /// <returns>False if the arguments do not match, after raising a TypeError.</returns>
     public bool Bind(int window, int count, TupleObject names)
     {
+        if (names.Count == 0 && _parameters.TakesRest && count >= _parameters.Positional) return CollectRest(window, count);
+        if (names.Count > 0 && TryBindNames(window, count, names.Items)) return true;
+        return BindAny(window, count, names);
+    }
+
+    private bool CollectRest(int window, int count)
+    {
+        machine.HoldArguments(window, Math.Max(count, _parameters.Count));
+        Span<Value> bound = machine.Stack.AsSpan(window, _parameters.Count);
+        ReadOnlySpan<Value> rest = machine.Stack.AsSpan(window + _parameters.Positional, count - _parameters.Positional);
+        machine.Meter.Take(TupleObject.BytesFor(rest.Length));
+        bound[_parameters.Positional] = new TupleObject(rest);
+        for (int place = _parameters.Positional + 1; place < bound.Length; place++) bound[place] = default;
+        if (_parameters.TakesKeywords) bound[^1] = new DictObject(machine.Meter);
+        return FillDefaults(bound, bound.Length);
+    }
+
+    /// <summary>Binds a valid call with keyword arguments that nothing collects. Any other call is left unchanged.</summary>
+    private bool TryBindNames(int window, int count, ReadOnlySpan<Value> names)
+    {
+        (int positional, int found) = (count - names.Length, 0);
+        if (_parameters.Collects || positional > _parameters.Positional || count > _parameters.Count) return false;
+        // The caller has made room for the parameters behind the arguments.
+        Span<Value> given = machine.Stack.AsSpan(window, count), sorted = machine.Stack.AsSpan(window + count, _parameters.Count - positional);
+        for (int place = positional; place < _parameters.Count; place++)
+        {
+            int name = place < _parameters.PositionalOnly ? -1 : names.Length - 1;
+            while (name >= 0 && names[name].String != _parameters.Names[place]) name--;
+            if (name >= 0) found++;
+            else if (_parameters.Required[place]) return false;
+            sorted[place - positional] = name >= 0 ? given[positional + name] : _parameters.Defaults[place];
+        }
+        if (found < names.Length) return false;
+        for (int index = 0; index < sorted.Length; index++) machine.Stack[window + positional + index] = sorted[index];
+        return true;
+    }
+
+    private bool BindAny(int window, int count, TupleObject names)
+    {
         if (names.Count == 0 && !_parameters.Collects && count <= _parameters.Positional)
             return FillDefaults(machine.Stack.AsSpan(window, _parameters.Count), count);
 
@@ -15,7 +54,7 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
         Span<Value> bound = machine.Stack.AsSpan(window, _parameters.Count);
         bound.Clear();
         int positional = count - names.Count;
-        given[..Math.Min(positional, _parameters.Positional)].CopyTo(bound);
+        FastPaths.CopyAll(given[..Math.Min(positional, _parameters.Positional)], bound);
         if (_parameters.TakesRest)
         {
             ReadOnlySpan<Value> rest = positional > _parameters.Positional ? given[_parameters.Positional..positional] : default;
@@ -62,7 +101,7 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
 
     private bool FillDefaults(Span<Value> bound, int given)
     {
-        bound[given..].Clear();
+        for (int place = given; place < bound.Length; place++) bound[place] = default;
         for (int place = 0; place < bound.Length; place++)
         {
             if (bound[place].IsBound) continue;

@@ -31,6 +31,7 @@ public sealed unsafe partial class ValueMachine
     private bool MakeSet(Op* op)
     {
         var set = new SetObject(Meter);
+        set.Reserve(Meter, op->D);
         foreach (Value item in Registers(op, op->D))
         {
             if (!set.TryAdd(Meter, item))
@@ -43,6 +44,7 @@ public sealed unsafe partial class ValueMachine
     private bool MakeDict(Op* op)
     {
         var dict = new DictObject(Meter);
+        dict.Reserve(Meter, op->D);
         ReadOnlySpan<Value> pairs = Registers(op, 2 * op->D);
         for (int index = 0; index < pairs.Length; index += 2)
         {
@@ -57,7 +59,7 @@ public sealed unsafe partial class ValueMachine
     private bool MakeFunction(Op* op)
     {
         FunctionBody body = Program.Functions[op->D];
-        var cells = new CellObject[body.Code.Captures.Length];
+        CellObject[] cells = body.Code.Captures.IsEmpty ? [] : new CellObject[body.Code.Captures.Length];
         Meter.Take(FunctionBytes + 8 * cells.Length);
         for (int index = 0; index < cells.Length; index++)
         {
@@ -130,7 +132,7 @@ public sealed unsafe partial class ValueMachine
         return true;
     }
 
-    internal Value BuiltIn(string name) => Library.BuiltIns.TryGetValue(name, out Value value)
-        ? value
-        : throw new ProgramError(ErrorKind.SystemError, $"the library has no built-in '{name}'");
+    internal Value BuiltIn(string name) => _index.FindBuiltIn(name) is { IsBound: true } value ? value : throw NoBuiltIn(name);
+
+    private static ProgramError NoBuiltIn(string name) => new(ErrorKind.SystemError, $"the library has no built-in '{name}'");
 }

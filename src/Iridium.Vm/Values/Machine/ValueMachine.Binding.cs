@@ -12,13 +12,15 @@ public sealed unsafe partial class ValueMachine
         if (names.Count == 0 && count <= code.Positional && code.Parameters.Length == code.Positional)
             return FillDefaults(function, window, count);
 
+        if (names.Count == 0 && count >= code.Positional && code.TakesRest && code.Parameters.Length == code.Positional + (code.TakesKeywords ? 2 : 1))
+            return CollectRest(code, window, count);
         // A keyword-only default is found by hashing its name.
         if (function.Body.KeywordFuel is > 0 and var fuel) Meter.Work(fuel * (names.Count + (function.KeywordDefaults is null ? 0L : 16)));
         Span<Value> given = CopyArguments(window, count, code.Parameters.Length);
         Span<Value> parameters = Stack.AsSpan(window, code.Parameters.Length);
         parameters.Clear();
         int positional = count - names.Count;
-        given[..Math.Min(positional, code.Positional)].CopyTo(parameters);
+        FastPaths.CopyAll(given[..Math.Min(positional, code.Positional)], parameters);
         if (code.TakesRest)
         {
             ReadOnlySpan<Value> rest = positional > code.Positional ? given[code.Positional..positional] : default;
@@ -37,13 +39,23 @@ public sealed unsafe partial class ValueMachine
                 keywords.Set(Meter, name, given[positional + index]);
                 continue;
             }
-            if (parameters[place].IsBound)
-                return Throw(ErrorKind.TypeError, $"{function.QualifiedName}() got multiple values for argument '{name}'");
+            if (parameters[place].IsBound) return Duplicate(function, name);
             parameters[place] = given[positional + index];
         }
         given.Clear();
         if (positional > code.Positional && !code.TakesRest) return TooMany(function, positional, names.Count);
         return FillDefaults(function, window, code.Positional) && FillKeywordDefaults(function, parameters);
+    }
+
+    /// <summary>Binds positional arguments to a signature that ends with <c>*args</c> or <c>*args, **kwargs</c>.</summary>
+    private bool CollectRest(FunctionCode code, int window, int count)
+    {
+        HoldArguments(window, Math.Max(count, code.Parameters.Length));
+        ReadOnlySpan<Value> rest = Stack.AsSpan(window + code.Positional, count - code.Positional);
+        Meter.Take(TupleObject.BytesFor(rest.Length));
+        Stack[window + code.Positional] = rest.IsEmpty ? TupleObject.Empty : new TupleObject(rest);
+        if (code.TakesKeywords) Stack[window + code.Positional + 1] = new DictObject(Meter);
+        return true;
     }
 
     /// <summary>Copies arguments to where binding cannot overwrite them.</summary>
@@ -55,10 +67,10 @@ public sealed unsafe partial class ValueMachine
     /// <param name="parameters">The number of parameters.</param>
     internal Span<Value> CopyArguments(int window, int count, int parameters)
     {
-        _native = (window, window + parameters);
+        HoldArguments(window, parameters);
         if (_given.Length < count && count <= Margin) _given = new Value[Margin];
         Span<Value> given = count > Margin ? Meter.Scratch<Value>(count) : _given.AsSpan(0, count);
-        Stack.AsSpan(window, count).CopyTo(given);
+        FastPaths.CopyAll(Stack.AsSpan(window, count), given);
         return given;
     }
 
@@ -132,6 +144,9 @@ public sealed unsafe partial class ValueMachine
         return Throw(ErrorKind.TypeError, $"{function.QualifiedName}() missing {names.Count} required {kind} " +
             $"argument{(names.Count == 1 ? "" : "s")}: {list}");
     }
+
+    private bool Duplicate(FunctionObject function, string name) =>
+        Throw(ErrorKind.TypeError, $"{function.QualifiedName}() got multiple values for argument '{name}'");
 
     private bool TooMany(FunctionObject function, int given, int named)
     {

@@ -13,7 +13,7 @@ public sealed unsafe partial class ValueMachine
     private const int MaxLibraryFrames = 10;
 
     /// <summary>CALLV: the callee is in register a, with its arguments above it.</summary>
-    private bool CallRegisters(Op* op)
+    internal bool CallRegisters(Op* op)
     {
         if (op->D < 0 && Register(op->A).Ref is not FunctionObject) return CallNative(op);
         int callee = Base + (op->A / Op.Bytes);
@@ -46,17 +46,27 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>Calls with arguments that are not on the stack yet.</summary>
-    private bool Invoke(ReturnKind kind, Value callee, ReadOnlySpan<Value> arguments, DictObject? keywords = null)
+    private bool Invoke(ReturnKind kind, Value callee, ReadOnlySpan<Value> arguments)
     {
+        (int window, int count) = (Frames[Depth].Top, arguments.Length);
+        EnsureStack(window + count);
+        FastPaths.CopyAll(arguments, Stack.AsSpan(window));
+        // Fewer than eight arguments are free.
+        if (count < 8 && callee.Ref is FunctionObject function) return Enter(kind, function, window, count, TupleObject.Empty);
+        if (count < 8 && callee.Ref is NativeFunction native) return Run(kind, native, window, count, TupleObject.Empty);
+        return Invoke(kind, callee, window, count, TupleObject.Empty);
+    }
+
+    private bool Invoke(ReturnKind kind, Value callee, ReadOnlySpan<Value> arguments, DictObject? keywords)
+    {
+        if (keywords is not { Count: > 0 and var named }) return Invoke(kind, callee, arguments);
         int window = Frames[Depth].Top;
-        int named = keywords?.Count ?? 0;
         EnsureStack(window + arguments.Length + named);
-        arguments.CopyTo(Stack.AsSpan(window));
-        if (named == 0) return Invoke(kind, callee, window, arguments.Length, TupleObject.Empty);
+        FastPaths.CopyAll(arguments, Stack.AsSpan(window));
         // Each name is hashed, or compared with the parameters.
         Meter.Work(named * (1L + (callee.Ref is FunctionObject { Code.Parameters.Length: var parameters } ? parameters / 16 : 4)));
         var names = new Value[named];
-        keywords!.ChargeForDeletedEntries(Meter);
+        keywords.ChargeForDeletedEntries(Meter);
         for (int index = 0, at = 0; index < keywords.End; index++)
         {
             if (!keywords.IsAt(index)) continue;
@@ -95,13 +105,15 @@ public sealed unsafe partial class ValueMachine
                     continue;
             }
             Value member = FindMember(callee, "__call__");
-            if (!member.IsBound)
-                return Throw(ErrorKind.TypeError, $"'{Classes.Of(callee).FullName}' object is not callable{SuggestCall(callee)}");
+            if (!member.IsBound) return ThrowNotCallable(callee);
             if (member.Ref is MethodWrapper) member = BindBuiltIn(member, callee, Classes.Of(callee));
             else PutFirst(callee, window, count++);
             callee = member;
         }
     }
+
+    private bool ThrowNotCallable(Value callee) =>
+        Throw(ErrorKind.TypeError, $"'{Classes.Of(callee).FullName}' object is not callable{SuggestCall(callee)}");
 
     /// <summary>
     /// Returns a hint for code that has <c>import datetime</c> but needs <c>from datetime import datetime</c>.
@@ -124,14 +136,17 @@ public sealed unsafe partial class ValueMachine
         FunctionBody body = function.Body;
         body.Prepare();
         EnsureStack(window + Math.Max(body.Registers, count));
-        if ((body.PlainArguments != count || names.Count > 0) && !Bind(function, window, count, names)) return false;
+        ref Value first = ref Stack[window];
+        if (!FastPaths.TryBind(ref first, function, count, names) && !Bind(function, window, count, names)) return false;
         if (body.CellsFuel != 0) Meter.Work(body.CellsFuel);
-        int cells = body.FirstCell;
-        for (int index = 0; index < function.Cells.Length; index++) Stack[window + cells + index] = function.Cells[index];
-        int used = cells + function.Cells.Length;
-        Stack.AsSpan(window + used, body.Variables - used).Clear();
-        if (!body.MakesGenerator) return Push(kind, window, body.Registers) && Begin(body);
-        var generator = new GeneratorObject(body, Stack.AsSpan(window, body.Registers).ToArray());
+        FastPaths.FillFrame(ref first, function);
+        return body.MakesGenerator ? MakeGenerator(kind, body, window) : Push(kind, window, body.Registers) && Begin(body);
+    }
+
+    private bool MakeGenerator(ReturnKind kind, FunctionBody body, int window)
+    {
+        var generator = new GeneratorObject(body, new Value[body.Registers]);
+        FastPaths.CopyAll(Stack.AsSpan(window, body.Variables), generator.Registers);
         Meter.Take(generator.Size);
         if ((IsConsumedByLoop(kind) || body.Code.Handlers.Length > 0 && IsConsumedByBuiltIn(kind))
             && !Program.Modules[body.Code.Module].IsLibrary)

@@ -3,59 +3,52 @@ namespace Iridium.Vm.Values;
 /// <remarks>Instantiation of classes.</remarks>
 public sealed unsafe partial class ValueMachine
 {
-    /// <summary>Creates an instance. The constructor is cached per instruction until a class changes.</summary>
+    /// <summary>CALLV of a class, without keyword arguments.</summary>
     private bool CallClass(Op* op, ClassObject type, int window, int count)
     {
-        ref InlineCache found = ref CacheToWrite(op->E);
-        if (found.MethodShape != type.Shape && !FindConstructor(ref found, type))
-            return Invoke(ReturnKind.Store, type, window, count, TupleObject.Empty);
-        ref Value result = ref Register(op->A);
-        if (found.Method is NativeFunction native)
-        {
-            if (native.FastPath == FastPath.NewException && count < 2 && type.Bases[0] != Classes.Of(ErrorKind.UnicodeError))
-            {
-                Meter.Take(ExceptionObject.Bytes);
-                result = new ExceptionObject(type, Stack.AsSpan(window, count));
-                return true;
-            }
-            if (native.FastPath == FastPath.NewString && count == 1 && StringOf(Stack[window]) is { } text)
-            {
-                result = text;
-                return true;
-            }
-            PutFirst(type, window, count++);
-            if (!native.Parameters.TryComplete(Stack.AsSpan(window), ref count))
-                return Run(ReturnKind.Store, native, window, count, TupleObject.Empty);
-            return Complete(ReturnKind.Store, RunBound(native, window, count));
-        }
-        Meter.Take(InstanceObject.BytesFor(type));
-        var instance = new InstanceObject(type);
-        if (found.Method is not FunctionObject initializer)
-        {
-            if (count > 0) return Throw(ErrorKind.TypeError, $"{type.Name}() takes no arguments");
-            result = instance;
-            return true;
-        }
-        PutFirst(instance, window, count);
-        Register(op->A) = instance;
-        return Enter(ReturnKind.Construct, initializer, window, count + 1, TupleObject.Empty);
+        if (count >= 8) return Invoke(ReturnKind.Store, type, window, count, TupleObject.Empty);
+        if (!type.IsBuiltIn || _index.Find(type, "__new__").Ref is not NativeFunction native)
+            return Construct(ReturnKind.Store, type, window, count, TupleObject.Empty);
+        if (native.FastPath != FastPath.None && CreateInline(native.FastPath, type, Stack.AsSpan(window, count)) is { IsBound: true } made)
+            return Finish(ReturnKind.Store, made);
+        PutFirst(type, window, count++);
+        return native.Parameters.TryComplete(Stack.AsSpan(window), ref count)
+            ? Complete(ReturnKind.Store, RunBound(native, window, count)) : Run(ReturnKind.Store, native, window, count, TupleObject.Empty);
     }
 
-    /// <summary>Finds a simple constructor: only native code, or only <c>__init__</c>.</summary>
-    private bool FindConstructor(ref InlineCache found, ClassObject type)
+    /// <summary>The most frequent calls of built-in types. Returns an unbound value for any other.</summary>
+    private Value CreateInline(FastPath maker, ClassObject type, ReadOnlySpan<Value> arguments)
     {
-        if (!type.Class.IsBuiltIn || type.WorkToFind("") > 0) return false;
-        HeapObject? maker = FindMember(type, "__new__").Ref as NativeFunction;
-        if (maker is null) return false;
-        if (!type.IsBuiltIn)
+        switch (maker)
         {
-            if (maker != _index.Find(Classes.Object, "__new__").Ref || FindAbstract(type) is not null) return false;
-            Value initializer = FindOverride(type, "__init__");
-            if (initializer.Ref is not (null or FunctionObject)) return false;
-            maker = initializer.Ref as FunctionObject;
+            case FastPath.NewException when arguments.Length < 2 && type.Bases[0] != Classes.Of(ErrorKind.UnicodeError):
+                Meter.Take(ExceptionObject.Bytes);
+                return new ExceptionObject(type, arguments);
+            case FastPath.NewString when arguments is [var value] && StringOf(value) is { } text:
+                return text;
+            case FastPath.NewInteger when type == Classes.Int && arguments is [var value]:
+                return value.IsIntegral ? (Value)value.Bits : value.IsFloat && Math.Abs(value.Float) < 1e18 ? (Value)(long)value.Float : default;
+            case FastPath.NewRange when type == Classes.Range && arguments is [{ IsInteger: true, Bits: < long.MaxValue }] or [{ IsInteger: true, Bits: > 0 }, { IsInteger: true }]:
+                Meter.Take(IteratorBytes);
+                return new RangeObject(arguments.Length == 1 ? 0 : arguments[0].Bits, arguments[^1].Bits, 1);
+            case FastPath.TypeOf when type == Classes.Type && arguments is [var value] && value.Object is null or ListObject or TupleObject or DictObject or InstanceObject:
+                return Classes.Of(value);
+            default:
+                return default;
         }
-        (found.MethodShape, found.Method) = (type.Shape, maker);
-        return true;
+    }
+
+    /// <summary>Determines whether a class can be instantiated without the prelude. A class whose lookups have a price cannot.</summary>
+    private Instantiation FindInstantiation(ClassObject type)
+    {
+        if (type.WorkToFind("") > 0) return Instantiation.General;
+        object? maker = FindMember(type, "__new__").Ref, initializer = FindOverride(type, "__init__").Ref;
+        type.Initializer = initializer as FunctionObject;
+        if (maker == _index.Find(Classes.Object, "__new__").Ref && initializer is null or FunctionObject) return Instantiation.Object;
+        if (maker == _index.Find(Classes.Dict, "__new__").Ref && initializer is FunctionObject) return Instantiation.Dict;
+        bool isPlainException = maker is NativeFunction { FastPath: FastPath.NewException } && !type.IsSubclassOf(Classes.Of(ErrorKind.UnicodeError))
+            && (initializer is FunctionObject || initializer == _index.Find(Classes.Of(ErrorKind.BaseException), "__init__").Ref);
+        return isPlainException ? Instantiation.Exception : Instantiation.General;
     }
 
     /// <summary>Returns an error message if the class has abstract methods; otherwise null.</summary>
@@ -84,38 +77,46 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Calls a class: <c>__new__</c> creates the object and <c>__init__</c> initializes it.</summary>
     private bool Construct(ReturnKind kind, ClassObject type, int window, int count, TupleObject names)
     {
+        HoldArguments(window, count + 1);
         if (!type.Class.IsBuiltIn && FindMember(type.Class, "__call__") is { Ref: FunctionObject } own)
         {
             PutFirst(type, window, count);
             return Invoke(kind, own, window, count + 1, names);
         }
-        Value maker = FindMember(type, "__new__");
         if (type.IsBuiltIn)
         {
-            if (!maker.IsBound) return Throw(ErrorKind.TypeError, $"cannot create '{type.Name}' instances");
+            if (FindMember(type, "__new__") is not { IsBound: true } maker) return ThrowAbout("cannot create '", type, "' instances");
             PutFirst(type, window, count);
             return Invoke(kind, maker, window, count + 1, names);
         }
-        if (maker.Ref != _index.Find(Classes.Object, "__new__").Ref || kind != ReturnKind.Store
-            || FindOverride(type, "__init__").Ref is not (null or FunctionObject))
+        if (type.Instantiation == Instantiation.Unknown) type.Instantiation = FindInstantiation(type);
+        FunctionObject? initializer = type.Initializer;
+        HeapObject instance;
+        switch (kind == ReturnKind.Store ? type.Instantiation : Instantiation.General)
         {
-            // This case is rare enough to leave to the prelude. __new__ and __init__ get the same arguments.
-            PutFirst(type, window, count);
-            return Invoke(kind, PreludeFunction("construct"), window, count + 1, names);
+            case Instantiation.Object:
+                if (!type.IsConcrete && FindAbstract(type) is { } missing) return Throw(ErrorKind.TypeError, missing);
+                if (initializer is null && count > 0) return ThrowAbout("", type, "() takes no arguments");
+                Meter.Take(InstanceObject.BytesFor(type));
+                instance = new InstanceObject(type);
+                break;
+            case Instantiation.Dict:
+                instance = new DictObject(Meter, type);
+                break;
+            case Instantiation.Exception when initializer is not null || count < 2 && names.Count == 0:
+                Meter.Take(ExceptionObject.Bytes + 16L * count);
+                instance = new ExceptionObject(type, Stack.AsSpan(window, count - names.Count));
+                break;
+            default:
+                // __new__ and __init__ get the same arguments.
+                PutFirst(type, window, count);
+                return Invoke(kind, PreludeFunction("construct"), window, count + 1, names);
         }
-        // Spread arguments are above the frame, where a recount would clear them.
-        _native = (window, window + count);
-        if (!type.IsConcrete && FindAbstract(type) is { } missing) return Throw(ErrorKind.TypeError, missing);
-        Meter.Take(InstanceObject.BytesFor(type));
-        var instance = new InstanceObject(type);
-        Value initializer = FindMember(type, "__init__");
-        if (initializer.Ref is FunctionObject function)
-        {
-            PutFirst(instance, window, count);
-            Register(Next->A) = instance;
-            return Enter(ReturnKind.Construct, function, window, count + 1, names);
-        }
-        if (count > 0) return Throw(ErrorKind.TypeError, $"{type.Name}() takes no arguments");
-        return Finish(kind, instance);
+        if (initializer is null) return Finish(kind, instance);
+        PutFirst(instance, window, count);
+        Register(Next->A) = instance;
+        return Enter(ReturnKind.Construct, initializer, window, count + 1, names);
     }
+
+    private bool ThrowAbout(string before, ClassObject type, string after) => Throw(ErrorKind.TypeError, before + type.Name + after);
 }

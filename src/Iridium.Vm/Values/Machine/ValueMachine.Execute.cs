@@ -1,10 +1,12 @@
+using System.Runtime.CompilerServices;
 using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
 
 public sealed unsafe partial class ValueMachine
 {
-    internal ref Value Register(ushort distance) => ref Stack[Base + (distance / Op.Bytes)];
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal ref Value Register(ushort distance) => ref Stack[Base + (distance >> 4)];
 
     private string NameOf(Op* op) => (string)Constants[op->D].Ref!;
 
@@ -107,15 +109,6 @@ public sealed unsafe partial class ValueMachine
                 return Yield(op);
             case Opcode.Delegate:
                 return Delegate(op);
-            default:
-                return ExecuteRare(op);
-        }
-    }
-
-    private bool ExecuteRare(Op* op)
-    {
-        switch (op->Plain)
-        {
             case Opcode.Function:
                 return MakeFunction(op);
             case Opcode.List:
@@ -126,6 +119,15 @@ public sealed unsafe partial class ValueMachine
                 return MakeSet(op);
             case Opcode.Dict:
                 return MakeDict(op);
+            default:
+                return ExecuteRare(op);
+        }
+    }
+
+    private bool ExecuteRare(Op* op)
+    {
+        switch (op->Plain)
+        {
             case Opcode.Slice:
                 Meter.Take(IteratorBytes);
                 ReadOnlySpan<Value> parts = Registers(op, 3);
@@ -170,9 +172,7 @@ public sealed unsafe partial class ValueMachine
             case Opcode.Importfrom:
                 return ImportFrom(op);
             case Opcode.Prelude:
-                string name = NameOf(op);
-                Register(op->A) = Program.Prelude.ContainsKey(name) ? PreludeFunction(name) : BuiltIn(name);
-                return true;
+                return LoadPrelude(op);
             default:
                 return Throw(ErrorKind.SystemError, $"{op->Plain} has an invalid operand");
         }

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
@@ -40,7 +41,7 @@ public sealed unsafe partial class ValueMachine
     /// Iterators such as <c>filter</c> survive an exception, but generators do not. A library generator that implements
     /// such an iterator has this name prefix, and an exception rewinds it to its last <c>yield</c>.
     /// </summary>
-    private const string ResumablePrefix = "lasting_";
+    internal const string ResumablePrefix = "lasting_";
 
     internal bool IsResumable(GeneratorObject generator) => Program.Modules[generator.Body.Code.Module].IsLibrary
         && generator.Body.Code.Name.StartsWith(ResumablePrefix, StringComparison.Ordinal);
@@ -119,7 +120,7 @@ public sealed unsafe partial class ValueMachine
         Value[] registers = generator.Registers;
         EnsureStack(window + registers.Length);
         int kept = generator.Body.KeptAt(generator.Instruction);
-        Copy(registers.AsSpan(0, kept), Stack.AsSpan(window, kept));
+        Copy(ref FastPaths.Item(registers, 0), ref Stack[window], kept);
         if (!Push(kind, window, registers.Length)) return false;
         ref Frame frame = ref Frames[Depth];
         frame.Generator = generator;
@@ -140,17 +141,19 @@ public sealed unsafe partial class ValueMachine
         return Continue(FinishGenerator(Suspend(), value));
     }
 
-    /// <summary>The fast path of NEXT: resumes a generator that is suspended at a YIELD outside any handler.</summary>
+    /// <summary>The fast path of NEXT: starts a generator, or resumes one that is suspended at a YIELD outside any handler.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     internal bool TryResume(GeneratorObject generator, Op* op, long budget)
     {
-        if (generator is not { HasStarted: true, IsRunning: false, IsCompleted: false, Handled: null }) return false;
+        if (generator is not { IsRunning: false, IsCompleted: false, Handled: null }) return false;
         FunctionBody body = generator.Body;
         Op* at = body.Start + generator.Instruction;
-        int window = Frames[Depth].Top;
+        int depth = Depth + 1;
+        if (generator.HasStarted && at->Plain != Opcode.Yield || depth >= PlainFrames) return false;
+        ref Frame frame = ref Frames[depth];
+        int window = Unsafe.Subtract(ref frame, 1).Top;
         int top = window + body.Registers;
-        if (at->Plain != Opcode.Yield || Depth + 1 >= PlainFrames || top + Margin > Stack.Length) return false;
-        ref Frame frame = ref Frames[++Depth];
+        if (top + Margin > Stack.Length) return false;
         frame.Call = op;
         frame.CallerBase = Base;
         frame.Top = top;
@@ -158,13 +161,42 @@ public sealed unsafe partial class ValueMachine
         frame.IsSpecial = true;
         frame.Generator = generator;
         generator.IsRunning = true;
-        Base = window;
-        Budget = budget + ((byte*)at - (byte*)op);
-        Next = at + 1;
-        int kept = body.KeptAt(generator.Instruction);
-        Copy(generator.Registers.AsSpan(0, kept), Stack.AsSpan(window, kept));
-        Register(at->A) = Value.None;
+        (Base, Depth) = (window, depth);
+        ref Value r = ref FastPaths.Item(Stack, window);
+        Copy(ref FastPaths.Item(generator.Registers, 0), ref r, body.KeptAt(generator.Instruction));
+        if (generator.HasStarted) FastPaths.None(ref r, at++->A);
+        generator.HasStarted = true;
+        Budget = budget + ((byte*)at - (byte*)op) - Op.Bytes;
+        Next = at;
         return true;
+    }
+
+    /// <summary>YIELD without suspending, if the resumer is a <see cref="LoopBody"/> that can take the item on its fast path.</summary>
+    /// <param name="r">The generator's registers.</param>
+    /// <param name="op">The YIELD.</param>
+    /// <param name="budget">The slice must not end before the generator would have been resumed.</param>
+    /// <returns>The fuel of the loop's instructions, scaled by <see cref="Op.Bytes"/>, or 0 if nothing has been done.</returns>
+    internal int TryYieldInPlace(ref Value r, Op* op, long budget)
+    {
+        ref Frame frame = ref Frames[Depth];
+        Op* loop = frame.Call;
+        if (frame.Kind != ReturnKind.Next || (LoopBody)loop->C == LoopBody.Other || budget - loop->E <= (long)(op + 1) || frame.Handled is not null
+            || frame.Generator is not { Body.MayYieldInPlace: true, Handled: null } generator)
+            return 0;
+        ref Value caller = ref Stack[frame.CallerBase];
+        if (FastPaths.At(ref caller, loop->B).Ref != generator) return 0;
+        // If the body declines, the regular YIELD stores the same item.
+        FastPaths.Copy(ref FastPaths.At(ref caller, loop->A), ref FastPaths.At(ref r, op->B));
+        bool isDone = (LoopBody)loop->C switch
+        {
+            LoopBody.Append => FastPaths.Append(ref caller, this, loop[1].A, loop->A),
+            LoopBody.Add => FastPaths.Add(ref caller, loop[1].A, loop[1].B, loop->A),
+            var test => FastPaths.Truth(ref caller, loop->A) == (test == LoopBody.WhileTrue ? 1 : 0),
+        };
+        if (!isDone) return 0;
+        generator.Instruction = (int)(op - generator.Body.Start);
+        FastPaths.None(ref r, op->A);
+        return loop->E;
     }
 
     /// <summary>The fast path of YIELD, when the resumer is a loop.</summary>
@@ -201,7 +233,7 @@ public sealed unsafe partial class ValueMachine
         generator.IsRunning = false;
         Value[] registers = generator.Registers;
         int kept = generator.Body.KeptAt(generator.Instruction);
-        Copy(Stack.AsSpan(Base, kept), registers.AsSpan(0, kept));
+        Copy(ref Stack[Base], ref MemoryMarshal.GetReference(registers.AsSpan(0, kept)), kept);
         return Pop();
     }
 
@@ -210,9 +242,9 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     /// <remarks>When inlined, this loop runs out of CPU registers (benchmark <c>generators</c>).</remarks>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static void Copy(Span<Value> from, Span<Value> to)
+    private static void Copy(ref Value from, ref Value to, int count)
     {
-        for (int index = 0; index < from.Length; index++) FastPaths.Copy(ref to[index], ref from[index]);
+        for (nint index = 0; index < count; index++) FastPaths.Copy(ref Unsafe.Add(ref to, index), ref Unsafe.Add(ref from, index));
     }
 
     /// <summary>Handles a generator's return: a loop ends, and a call of <c>next</c> raises StopIteration.</summary>

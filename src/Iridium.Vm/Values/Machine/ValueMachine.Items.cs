@@ -10,8 +10,21 @@ public sealed unsafe partial class ValueMachine
     private bool GetItem(Op* op)
     {
         Value from = Register(op->B);
+        if (from.Ref is not DictObject dict || dict.Class.Has(ClassTraits.GetItem))
+            return FastPaths.GetItem(ref Window, this, op->A, op->B, op->C) || GetFromOther(op);
         Value key = Register(op->C);
-        bool isPlain = from.Ref is string || from.Ref is HeapObject { Class.IsBuiltIn: true };
+        if (!dict.TryFind(Meter, key, out int at)) return Invoke(ReturnKind.Store, PreludeFunction("dict_item"), [from, key]);
+        if (at >= 0) return Finish(ReturnKind.Store, dict.ItemAt(at));
+        return !dict.Class.IsBuiltIn && FindMember(from, "__missing__") is { IsBound: true } missing
+            ? Invoke(ReturnKind.Store, missing, [from, key]) : Throw(new ExceptionObject(Classes.Of(ErrorKind.KeyError), key));
+    }
+
+    private bool GetFromOther(Op* op)
+    {
+        Value from = Register(op->B);
+        Value key = Register(op->C);
+        if (key.Ref is SliceObject { Step.IsNone: true } slice && FastPaths.TrySlice(this, ref Register(op->A), from, slice.Start, slice.Stop, 0)) return true;
+        bool isPlain = from.Ref is string || from.Object is { Class.IsBuiltIn: true };
         if (isPlain && key.IsIntegral)
         {
             switch (from.Ref)
@@ -28,18 +41,7 @@ public sealed unsafe partial class ValueMachine
                     return true;
             }
         }
-        if (isPlain && from.Ref is DictObject dict)
-        {
-            if (!dict.TryFind(Meter, key, out int at))
-                return Invoke(ReturnKind.Store, PreludeFunction("dict_item"), [from, key]);
-            if (at < 0) return Throw(new ExceptionObject(Classes.Of(ErrorKind.KeyError), key));
-            Register(op->A) = dict.ItemAt(at);
-            return true;
-        }
         Value method = FindMember(from, "__getitem__");
-        if (from.Ref is DictObject derived && method.Ref is NativeFunction { Owner: "dict", Name: "__getitem__" }
-            && derived.FindFast(ref key) is >= 0 and var place)
-            return Finish(ReturnKind.Store, derived.ItemAt(place));
         if (method.IsBound) return Invoke(ReturnKind.Store, method, [from, key]);
         if (from.Ref is ClassObject type && FindMember(type, "__class_getitem__") is { IsBound: true } generic)
             return Complete(ReturnKind.Store, Bind(generic, default, type) is { IsBound: true } bound ? Call(bound, key) : default);
@@ -59,7 +61,7 @@ public sealed unsafe partial class ValueMachine
     private bool SetItem(Op* op)
     {
         (Value to, Value key, Value item) = (Register(op->A), Register(op->B), Register(op->C));
-        if (to.Ref is DictObject { Class.IsBuiltIn: true } dict)
+        if (to.Ref is DictObject dict && !dict.Class.Has(ClassTraits.SetItem))
             return dict.TrySet(Meter, key, item) || Invoke(ReturnKind.Discard, PreludeFunction("dict_set_item"), [to, key, item]);
         if (to.Ref is ListObject { Class.IsBuiltIn: true } list && key.IsIntegral)
         {
@@ -85,15 +87,16 @@ public sealed unsafe partial class ValueMachine
     /// <summary>IN and NOTIN.</summary>
     private bool Contains(Op* op)
     {
+        if (FastPaths.Contains(ref Window, op->A, op->B, op->C, op->Plain)) return true;
         (Value item, Value container) = (Register(op->B), Register(op->C));
-        if (container.Ref is string || container.Ref is HeapObject { Class.IsBuiltIn: true })
+        if (container.Ref is string || container.Object is { } collection && !collection.Class.Has(ClassTraits.Contains))
         {
             switch (container.Ref)
             {
                 case string text when item.Ref is string part:
                     return Decide(op, SubstringSearch.IndexOf<char>(Meter, text, part) >= 0);
-                case HashTable table when item.Ref is not SetObject { IsFrozen: false }:
-                    return table.TryFind(Meter, item, out int index)
+                case DictObject or SetObject when item.Ref is not SetObject { IsFrozen: false }:
+                    return container.Table!.TryFind(Meter, item, out int index)
                         ? Decide(op, index >= 0)
                         : Invoke(ReturnKind.Truth, PreludeFunction("table_contains"), [container, item]);
                 case ListObject list:

@@ -10,15 +10,15 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     internal Value TryIterate(Value source)
     {
-        if (source.Ref is HeapObject { Class.IsBuiltIn: false } item && HasOwnIterator(item))
-            return default;
-        if (source.Ref is IteratorObject or NativeIterator or GeneratorObject { IsCoroutine: false, IsAsynchronous: false }) return source;
-        if (IteratorObject.Over(source) is not { } iterator) return default;
+        if (source.Object is { Class.IsBuiltIn: false } item && HasOwnIterator(item)) return default;
+        if (source.Ref is IteratorObject or GeneratorObject { IsCoroutine: false, IsAsynchronous: false }) return source;
+        if (IteratorObject.Over(source) is not { } iterator) return source.Ref is NativeIterator ? source : default;
         Meter.Take(IteratorBytes);
         return iterator;
     }
 
-    private bool HasOwnIterator(HeapObject item) => FindMember(item.Class, "__iter__").Ref is not (null or NativeFunction);
+    private bool HasOwnIterator(HeapObject item) =>
+        (item is not (TupleObject or DictObject) || item.Class.Has(ClassTraits.Iteration)) && FindMember(item.Class, "__iter__").Ref is not (null or NativeFunction);
 
     /// <summary>ITER and <c>iter(x)</c>.</summary>
     private bool Iterate(Op* op)
@@ -88,10 +88,14 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Returns all items of built-in data, or null if user code must produce them.</summary>
     internal Value[]? TryCollect(Value source)
     {
-        switch (source.Ref)
+        switch (source.Object)
         {
-            case HeapObject { Class.IsBuiltIn: false }:
+            case { Class.IsBuiltIn: false }:
                 break;
+            case HashTable table:
+                return CollectKeys(table, isValues: false);
+            case DictViewObject view when view.Class != DictViewObject.Pairs:
+                return CollectKeys(view.Dict, isValues: view.Class == DictViewObject.Values);
             case ListObject list:
                 return Meter.ScratchCopy<Value>(list.Items);
             case TupleObject tuple:
@@ -110,6 +114,16 @@ public sealed unsafe partial class ValueMachine
         }
         if (Outcome == NativeOutcome.Nothing) return items.Count == items.Array.Length ? items.Array : Meter.ScratchCopy<Value>(items.Items);
         return null;
+    }
+
+    private Value[] CollectKeys(HashTable table, bool isValues)
+    {
+        Meter.Work(table.Count / 2);
+        table.ChargeForDeletedEntries(Meter);
+        Value[] items = Meter.Scratch<Value>(table.Count);
+        for (int index = table.Start, count = 0; count < items.Length; index++)
+            if (table.IsAt(index)) items[count++] = isValues ? ((DictObject)table).ItemAt(index) : table.KeyAt(index);
+        return items;
     }
 
     /// <summary>
@@ -166,6 +180,11 @@ public sealed unsafe partial class ValueMachine
     {
         HeapObject? target = Register(op->A).Ref as HeapObject;
         if (op->Plain == Opcode.Merge) return Merge(op, (DictObject)target!, source);
+        if (target is ListObject arguments && source.Ref is TupleObject { Class.IsBuiltIn: true, Count: <= 16 } few)
+        {
+            foreach (Value item in few.Items) arguments.Add(Meter, item);
+            return true;
+        }
         if (TryCollect(source) is not { } items)
             return Outcome == NativeOutcome.Raised ? Complete(ReturnKind.Extend, default)
                 : target is ListObject && !IsIterable(source)
@@ -211,6 +230,7 @@ public sealed unsafe partial class ValueMachine
                 : Throw(ErrorKind.TypeError, op->C == 1
                     ? $"{NameOfCallee(op)} argument after ** must be a mapping, not {Classes.Of(source).FullName}"
                     : $"'{Classes.Of(source).FullName}' object is not a mapping");
+        if (more.Count == 0 || target.TryCopyFrom(Meter, more)) return true;
         Meter.Work(more.Count);
         more.ChargeForDeletedEntries(Meter);
         for (int index = 0; index < more.End; index++)

@@ -24,7 +24,7 @@ public sealed unsafe partial class ValueMachine
     private Value FindSpecial(ClassObject type, string name)
     {
         Value member = FindMember(type, name);
-        return type.IsBuiltIn || member.Ref is FunctionObject or NativeFunction { IsMethod: true } or not HeapObject
+        return type.IsBuiltIn || member.Object is null or FunctionObject or NativeFunction { IsMethod: true }
             || !HasPrelude("call_special") ? member : new BoundMethod(PreludeFunction("call_special"), name);
     }
 
@@ -32,7 +32,11 @@ public sealed unsafe partial class ValueMachine
     {
         if (type.IsBuiltIn) return _index.Find(type, name);
         if (type.WorkToFind(name) is > 0 and var work) Meter.Debt += work;
-        if (type.TryGetCached(name, out Value known)) return known;
+        return type.TryGetCached(name, out Value known) ? known : FindAndCache(type, name);
+    }
+
+    private Value FindAndCache(ClassObject type, string name)
+    {
         if (_lookups.Count == MaxLookups) InvalidateLookups();
         _lookups.Add(type);
         return type.Cache(name, FindFromMroIndex(type, name, 0));
@@ -177,12 +181,21 @@ public sealed unsafe partial class ValueMachine
 
     private Value FindInSuper(SuperObject super, string name)
     {
-        Meter.Work(super.Start.WorkToFind(name));
-        int place = Array.IndexOf(super.Start.Mro, super.After) + 1;
-        Value member = FindFromMroIndex(super.Start, name, place);
+        Value member = FindInherited(super, name);
         // A class method's super() is bound to the class.
         return member.IsBound ? Bind(member, super.Self.Ref == super.Start ? default : super.Self, super.Start)
             : FindInObject(super, Classes.Super, name);
+    }
+
+    private Value FindInherited(SuperObject super, string name)
+    {
+        Meter.Work(super.Start.WorkToFind(name));
+        ClassObject[] order = super.Start.Mro;
+        int place = order.Length;
+        while (place > 0 && order[place - 1] != super.After) place--;
+        // With single inheritance, the rest of the order is that of the next class, whose lookups are cached.
+        return place < order.Length && order.AsSpan(place).SequenceEqual(order[place].Mro, ReferenceEqualityComparer.Instance)
+            ? FindMember(order[place], name) : FindFromMroIndex(super.Start, name, place);
     }
 
     /// <summary>
@@ -198,7 +211,7 @@ public sealed unsafe partial class ValueMachine
 
     /// <summary>Applies the descriptor protocol to a class member, for an instance or for the class itself.</summary>
     internal Value Bind(Value member, Value self, ClassObject type) =>
-        member.Ref is HeapObject { Class.IsBuiltIn: false } && FindMember(member, "__get__") is { IsBound: true } get
+        member.Object is { Class.IsBuiltIn: false } && FindMember(member, "__get__") is { IsBound: true } get
             ? Call(get, member, self.IsBound ? self : Value.None, type) : BindBuiltIn(member, self, type);
 
     /// <summary>
@@ -252,7 +265,7 @@ public sealed unsafe partial class ValueMachine
         ClassObject type = Classes.Of(target);
         if (name == "__class__" && !type.FindUserMember(name).IsBound) return ChangeClass(target, value);
         Value member = FindMember(type, name);
-        if (member.Ref is HeapObject { Class.IsBuiltIn: false }
+        if (member.Object is { Class.IsBuiltIn: false }
             && FindMember(member, value.IsBound ? "__set__" : "__delete__") is { IsBound: true } descriptor)
             return value.IsBound ? Call(descriptor, member, target, value) : Call(descriptor, member, target);
         if (member.Ref is PropertyObject property)
@@ -321,11 +334,13 @@ public sealed unsafe partial class ValueMachine
         Shape shape = instance.Shape.IsOpen ? type.OpenShape : type.EmptyShape;
         if (!instance.Shape.IsOpen)
             foreach (string name in instance.Shape.Names) shape = shape.With(name, Meter);
-        bool wasData = IsData(target);
+        (bool, bool) role = RoleOf(target);
         instance.Shape = shape;
-        // The target might be a class member that now hides, or no longer hides, a cached attribute.
-        if (IsData(target) != wasData) InvalidateMembers();
+        // The target might be a class member that has become a descriptor, or has ceased to be one.
+        if (RoleOf(target) != role || before.WorkToFind("") != type.WorkToFind("")) InvalidateMembers();
         return Value.None;
+
+        (bool, bool) RoleOf(Value member) => (IsData(member), FindMember(member, "__get__").IsBound);
     }
 
     private Value Put(Value target, ClassObject type, string name, Value value)
@@ -396,17 +411,7 @@ public sealed unsafe partial class ValueMachine
         type.Attributes.Set(Meter, name, value);
         if (name == "__module__") type.Module = value.String ?? "";
         type.OnMembersChanged(Meter);
-        // Inline caches never hold plain values, such as a counter stored in a class.
-        if (!before.IsBound || IsCacheable(before) || IsCacheable(value)) InvalidateMembers();
-    }
-
-    private static bool IsCacheable(Value member) => member.Ref is HeapObject and not ListObject and not HashTable;
-
-    private void InvalidateMembers()
-    {
-        // For the pages that have to be allocated again.
-        Meter.Work(16 + Caches.Length);
-        Array.Fill(Caches, InlineCache.EmptyPage);
+        if (!before.IsBound || InvalidatesCaches(before) || InvalidatesCaches(value)) InvalidateMembers();
     }
 
     /// <summary>

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
@@ -88,47 +89,18 @@ public sealed unsafe partial class ValueMachine
     private bool GetAttribute(Op* op)
     {
         Value target = Register(op->B);
-        string name = NameOf(op);
-        if (target.Ref is InstanceObject owner && FindProperty(op, owner) is { Getter.Ref: FunctionObject getter })
+        InlineCache cache = CacheFor(op, target);
+        if (cache.Place == MemberPlace.Property && ((PropertyObject)cache.Member.Ref!).Getter is { Ref: FunctionObject or NativeFunction } getter)
             return Invoke(ReturnKind.Store, getter, [target]);
-        if (target.Ref is InstanceObject { Shape: { IsOpen: false } shape } instance
-            && shape.Find(name) is >= 0 and var slot && shape.Class.WorkToFind(name) == 0 && !IsInterceptedByClass(shape.Class, name))
-        {
-            CacheToWrite(op->E).SlotShape = shape;
-            CacheToWrite(op->E).Slot = slot;
-            Register(op->A) = instance.Slots[slot];
-            return true;
-        }
-        return Complete(ReturnKind.Store, GetAttribute(target, name));
-    }
-
-    /// <summary>Returns the property that GETATTR refers to, unless the class customizes attribute access.</summary>
-    private PropertyObject? FindProperty(Op* op, InstanceObject owner)
-    {
-        ref InlineCache found = ref CacheToWrite(op->E);
-        if (found.MethodShape == owner.Shape) return (PropertyObject?)found.Method;
-        if (owner.Shape.IsOpen || owner.Class.WorkToFind(NameOf(op)) > 0
-            || FindMember(owner.Class, NameOf(op)).Ref is not PropertyObject { Class.IsBuiltIn: true } property
-            || FindOverride(owner.Class, "__getattribute__").IsBound || FindMember(owner.Class, "__getattr__").IsBound)
-            return null;
-        (found.MethodShape, found.Method) = (owner.Shape, property);
-        return property;
+        Value found = target.Object is { } item ? cache.Read(this, item) : default;
+        return Complete(ReturnKind.Store, found.IsBound ? found : GetAttribute(target, NameOf(op)));
     }
 
     private bool SetAttribute(Op* op)
     {
         Value target = Register(op->A);
         string name = NameOf(op);
-        if (target.Ref is InstanceObject { Shape: { IsOpen: false } shape } && !IsInterceptedByClass(shape.Class, name)
-            && shape.Class.WorkToFind(name) == 0 && shape.Class.Allows(name) && shape.HasRoomFor(name) && name is not ("__class__" or "__dict__")
-            && !FindOverride(shape.Class, "__setattr__").IsBound)
-        {
-            ref InlineCache found = ref CacheToWrite(op->E);
-            int slot = shape.Find(name);
-            found.Slot = slot >= 0 ? slot : shape.Count;
-            found.SlotShape = slot >= 0 ? shape : null;
-            (found.Before, found.After) = slot >= 0 ? (null, null) : (shape, shape.With(name, Meter));
-        }
+        if (target.Ref is InstanceObject instance) CacheAssignment(op, instance.Shape, name);
         return Complete(ReturnKind.Discard, SetAttribute(target, name, Register(op->B)));
     }
 
@@ -146,35 +118,28 @@ public sealed unsafe partial class ValueMachine
     private bool FindMethod(Op* op)
     {
         Value target = Register(op->B);
+        ref Value callee = ref Register(op->A);
+        if (CacheFor(op, target).TryLoadCallee(this, target, ref callee)) return true;
         string name = NameOf(op);
-        int callee = Base + (op->A / Op.Bytes);
         ClassObject type = Classes.Of(target);
-        Value member = target.Ref is ClassObject or ModuleObject or SuperObject ? default : FindMember(type, name);
-        if (op->Plain == Opcode.Special)
+        bool isSpecial = op->Plain == Opcode.Special;
+        Value member;
+        if (target.Ref is SuperObject super && !isSpecial && super.Self.Ref != super.Start
+            && (member = FindInherited(super, name)).Ref is FunctionObject or NativeFunction { IsMethod: true })
         {
-            if (!member.IsBound) member = FindMember(type, name);
-            if (!member.IsBound) return ThrowMissingSpecial(type, name);
-        }
-        else if (member.Ref is not (FunctionObject or NativeFunction { IsMethod: true }) || HasOwn(target, name)
-            || !type.IsBuiltIn && IsInterceptedByClass(type, name))
-        {
-            Stack[callee + 1] = default;
-            return Complete(ReturnKind.Store, GetAttribute(target, name));
-        }
-        if (member.Ref is FunctionObject or NativeFunction)
-        {
-            Shape? shape = target.Ref is string ? StringShape : (target.Ref as HeapObject)?.Shape;
-            if (shape is { IsOpen: false } && type.WorkToFind(name) == 0 && target.Ref is not (FunctionObject or ExceptionObject or MethodWrapper))
-            {
-                CacheToWrite(op->E).MethodShape = shape;
-                CacheToWrite(op->E).Method = (HeapObject)member.Ref;
-            }
-            Stack[callee] = member;
-            Stack[callee + 1] = target;
+            (callee, Unsafe.Add(ref callee, 1)) = (member, super.Self);
             return true;
         }
-        Stack[callee + 1] = default;
-        return Complete(ReturnKind.Store, Bind(member, target, type));
+        member = !isSpecial && target.Ref is ClassObject or ModuleObject or SuperObject ? default : FindMember(type, name);
+        if (isSpecial && !member.IsBound) return ThrowMissingSpecial(type, name);
+        if (isSpecial ? member.Ref is FunctionObject or NativeFunction
+            : member.Ref is FunctionObject or NativeFunction { IsMethod: true } && !HasOwn(target, name) && !IsInterceptedByClass(type, name))
+        {
+            (callee, Unsafe.Add(ref callee, 1)) = (member, target);
+            return true;
+        }
+        Unsafe.Add(ref callee, 1) = default;
+        return Complete(ReturnKind.Store, isSpecial ? Bind(member, target, type) : GetAttribute(target, name));
     }
 
     private bool ThrowMissingSpecial(ClassObject type, string name) => Throw(ErrorKind.TypeError, name switch
@@ -197,12 +162,4 @@ public sealed unsafe partial class ValueMachine
         HeapObject item => item.Attributes?.Contains(name) == true,
         _ => false,
     };
-
-    /// <summary>Returns a writable inline cache.</summary>
-    private ref InlineCache CacheToWrite(int number)
-    {
-        ref InlineCache[] page = ref Caches[number >> InlineCache.PageBits];
-        if (page == InlineCache.EmptyPage) page = new InlineCache[InlineCache.EmptyPage.Length];
-        return ref page[number & (InlineCache.EmptyPage.Length - 1)];
-    }
 }

@@ -5,6 +5,11 @@ namespace Iridium.Vm.Values;
 /// <remarks>Calls of native code.</remarks>
 public sealed unsafe partial class ValueMachine
 {
+    /// <summary>Consulting the backstop takes longer than a typical native call.</summary>
+    private const int CallsPerBackstopCheck = 16;
+
+    private uint _nativeCalls;
+
     /// <summary>
     /// CALLV without keyword arguments, for a callee that is not a Python function. This is usually a native function
     /// with all its arguments.
@@ -14,36 +19,17 @@ public sealed unsafe partial class ValueMachine
         int callee = Base + (op->A / Op.Bytes);
         int window = callee + 1;
         int count = op->B;
+        Value[] stack = Stack;
         if (op->C != 0)
         {
-            if (Stack[window].IsBound) count++;
+            if (stack[window].IsBound) count++;
             else window++;
         }
-        if (Stack[callee].Ref is ClassObject type) return CallClass(op, type, window, count);
-        if (Stack[callee].Ref is not NativeFunction native)
-            return Invoke(ReturnKind.Store, Stack[callee], window, count, TupleObject.Empty);
-        if (native.FastPath != FastPath.None && TryFastPath(native.FastPath, ref Stack[window], count, ref Stack[callee])) return true;
-        if (native.FastPath is FastPath.Minimum or FastPath.Maximum && count == 2 && TryChoose(native, window, callee)) return true;
-        if (!native.Parameters.TryComplete(Stack.AsSpan(window), ref count))
-            return Invoke(ReturnKind.Store, native, window, count, TupleObject.Empty);
-        Value result = RunBound(native, window, count);
-        if (!result.IsBound) return Complete(ReturnKind.Store, result);
-        Stack[callee] = result;
-        return true;
-    }
-
-    /// <summary>
-    /// Inlines <c>min</c> or <c>max</c> of two numbers of the same type, at the same cost as the library function.
-    /// </summary>
-    private bool TryChoose(NativeFunction native, int window, int result)
-    {
-        (Value first, Value second) = (Stack[window], Stack[window + 1]);
-        if (first.Ref != second.Ref || !first.IsInteger && !first.IsFloat) return false;
-        Meter.Take(TupleObject.BytesFor(2));
-        Meter.Work(2);
-        bool isSecond = PlainData.CompareNumbers(second, first) == (native.FastPath == FastPath.Maximum ? 1 : -1);
-        FastPaths.Store(ref Stack[result], ref Stack[isSecond ? window + 1 : window]);
-        return true;
+        if (stack[callee].Ref is not NativeFunction native)
+            return stack[callee].Ref is ClassObject type ? CallClass(op, type, window, count) : Invoke(ReturnKind.Store, stack[callee], window, count, TupleObject.Empty);
+        if (native.FastPath != FastPath.None && FastPaths.TryBuiltIn(this, native.FastPath, ref stack[window], count, ref stack[callee])) return true;
+        if (!native.Parameters.TryComplete(stack.AsSpan(window), ref count)) return Invoke(ReturnKind.Store, native, window, count, TupleObject.Empty);
+        return Complete(ReturnKind.Store, RunBound(native, window, count));
     }
 
     /// <summary>Converts a number or string to a string, or returns null if a method must be called.</summary>
@@ -61,69 +47,34 @@ public sealed unsafe partial class ValueMachine
         return length == 1 ? CodePoints.Of(digits[0]) : new string(digits[..length]);
     }
 
-    /// <summary>Executes certain native functions inline when the arguments are plain data.</summary>
-    internal bool TryFastPath(FastPath fastPath, ref Value first, int count, ref Value result)
-    {
-        switch (fastPath)
-        {
-            case FastPath.Append when count == 2 && first.Ref is ListObject list:
-                list.Add(Meter, Unsafe.Add(ref first, 1));
-                result = Value.None;
-                return true;
-            case FastPath.Length when count == 1 && first.Ref is ListObject { Class.IsBuiltIn: true } list:
-                result = (long)list.Length;
-                return true;
-            case FastPath.Length when count == 1 && first.Ref is HashTable { Class.IsBuiltIn: true } table:
-                result = (long)table.Count;
-                return true;
-            case FastPath.IsInstance when count == 2 && Unsafe.Add(ref first, 1).Ref is ClassObject type && type.Class == Classes.Type:
-                ClassObject own = Classes.Of(first);
-                if (own.OverridesClass || own == Classes.Method) return false;
-                result = own.IsSubclassOf(type);
-                return true;
-            case FastPath.SetAdd when count == 2 && first.Ref is SetObject { IsFrozen: false } set
-                && set.FindFast(ref Unsafe.Add(ref first, 1)) >= 0:
-                result = Value.None;
-                return true;
-            case FastPath.Length when count == 1 && first.Ref is string text:
-                result = (long)Meter.CodePoints.Length(text);
-                return true;
-            case FastPath.Absolute when count == 1 && first.IsInteger && first.Bits != long.MinValue:
-                result = Math.Abs(first.Bits);
-                return true;
-            case FastPath.DictGet:
-                return FastPaths.TryGet(ref first, count, ref result);
-            default:
-                return false;
-        }
-    }
-
     /// <summary>Runs a native function immediately.</summary>
     private bool Run(ReturnKind kind, NativeFunction native, int window, int count, TupleObject names)
     {
         // The last line of defense: every unmetered call cycle passes through here.
         RuntimeHelpers.EnsureSufficientExecutionStack();
         NativeParameters parameters = native.Parameters;
-        // __init__ fills these types, and a subclass with its own __init__ can take different arguments.
-        if (native is { Name: "__new__", Owner: "set" or "deque" or "bytearray" or "property" } && count > 1
-            && Stack[window].Ref is ClassObject { IsBuiltIn: false })
-            (count, names) = (1, TupleObject.Empty);
-        else if (native is { Name: "__new__", Owner: "classmethod" or "staticmethod" } && count - names.Count > 1
-            && Stack[window].Ref is ClassObject { IsBuiltIn: false })
-            (count, names) = (2, TupleObject.Empty);
-        else if (names.Count > 0 && native is { Name: "__new__", Owner: "float" or "tuple" or "frozenset" }
-            && Stack[window].Ref is ClassObject derived && derived.FindUserMember("__init__").IsBound)
-            (count, names) = (count - names.Count, TupleObject.Empty);
+        ClassObject? subclass = native.TakesClass && count > 0 && Stack[window].Ref is ClassObject { IsBuiltIn: false } type ? type : null;
+        if (subclass is not null && native.Name == "__new__") DropArgumentsOfInitializer(native, subclass, ref count, ref names);
         EnsureStack(window + parameters.Count + count);
         // The library retries calls with all arguments by position, including keyword-only ones.
         if ((parameters.Count != count || names.Count > 0 || parameters.Collects || count > parameters.Positional && IsInUserCode)
+            && !(names.Count == 0 && parameters.TryComplete(Stack.AsSpan(window), ref count))
             && !new NativeBinder(this, native).Bind(window, count, names))
             return Complete(kind, default);
         Value result = RunBound(native, window, parameters.Count);
-        if (result.Ref is LibraryObject { Class.IsBuiltIn: true } made && parameters.Names is ["cls", ..]
-            && Stack[window].Ref is ClassObject { IsBuiltIn: false } type && type.IsSubclassOf(made.Class))
-            result = made.CopyAs(type);
+        if (subclass is not null && result.Ref is LibraryObject { Class.IsBuiltIn: true } made && subclass.IsSubclassOf(made.Class))
+            result = made.CopyAs(subclass);
         return Complete(kind, result);
+    }
+
+    /// <summary><c>__init__</c> fills these types, and a subclass with its own <c>__init__</c> can take different arguments.</summary>
+    private static void DropArgumentsOfInitializer(NativeFunction maker, ClassObject subclass, ref int count, ref TupleObject names)
+    {
+        int positional = count - names.Count;
+        if (maker.Owner is "list" or "set" or "deque" or "bytearray" or "property") (count, names) = (1, TupleObject.Empty);
+        else if (maker.Owner is "classmethod" or "staticmethod" && positional > 1) (count, names) = (2, TupleObject.Empty);
+        else if (maker.Owner is "float" or "tuple" or "frozenset" && names.Count > 0 && subclass.FindUserMember("__init__").IsBound)
+            (count, names) = (positional, TupleObject.Empty);
     }
 
     /// <summary>Whether the current function is user code.</summary>
@@ -138,7 +89,7 @@ public sealed unsafe partial class ValueMachine
         if (native.Receiver is { } receiver && !IsExactly(native, receiver, Stack[window])
             && FindInvalidReceiver(native, receiver, Stack[window]) is { } wrong)
             return Raise(ErrorKind.TypeError, wrong);
-        _native = (window, window + count);
+        HoldArguments(window, count);
         var call = new NativeCall(this, ref Stack[window], count, native);
         Value result;
         if (native.Price != 0) Meter.Work(native.Price);
@@ -156,9 +107,8 @@ public sealed unsafe partial class ValueMachine
             Meter.ChargeThrow();
             return Defer("call_with_indexes", native, Stack[window]);
         }
-        if (result is { Bits: 0, IsBoolean: false, IsNone: false, Ref: not (string or ListObject) and HeapObject })
-            Meter.Take(IteratorBytes);
-        Meter.CheckBackstop?.Invoke();
+        if (result.Object is not (null or ListObject)) Meter.Take(IteratorBytes);
+        if (++_nativeCalls % CallsPerBackstopCheck == 0) Meter.CheckBackstop?.Invoke();
         return result;
     }
 

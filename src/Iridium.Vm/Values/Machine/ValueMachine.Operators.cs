@@ -86,13 +86,9 @@ public sealed unsafe partial class ValueMachine
             : HandleUnsupportedOperands(op, left, right);
     }
 
-    private bool FinishOperator(Op* op, ReturnKind kind, Value result)
+    /// <summary>Continues after an operand's method has returned NotImplemented.</summary>
+    private bool TryNextOperand(Op* op, ReturnKind kind)
     {
-        if (result.Ref != SingletonObject.NotImplemented)
-        {
-            Register(op->A) = result;
-            return true;
-        }
         (Value left, Value right) = Operands(op);
         switch (kind)
         {
@@ -136,17 +132,8 @@ public sealed unsafe partial class ValueMachine
 
     private bool Unary(Op* op)
     {
+        if (op->Plain == Opcode.Neg && FastPaths.Negate(ref Window, op->A, op->B)) return true;
         Value operand = Register(op->B);
-        if (op->Plain == Opcode.Neg && operand.IsInteger && operand.Bits != long.MinValue)
-        {
-            Register(op->A) = -operand.Bits;
-            return true;
-        }
-        if (op->Plain == Opcode.Neg && operand.IsFloat)
-        {
-            Register(op->A) = -operand.Float;
-            return true;
-        }
         OperatorNames names = NamesOf(op);
         return FindMember(operand, names.Method) is { IsBound: true } method
             ? Invoke(ReturnKind.Store, method, [operand])
@@ -157,6 +144,7 @@ public sealed unsafe partial class ValueMachine
 
     private bool Compare(Op* op)
     {
+        if (FastPaths.Compare(ref Window, op->A, op->B, op->C, op->Plain)) return true;
         (Value left, Value right) = Operands(op);
         bool isEquality = op->Plain is Opcode.Eqv or Opcode.Ne;
         bool definesUnequal = op->Plain == Opcode.Ne && DefinesUnequal(op);
@@ -172,7 +160,7 @@ public sealed unsafe partial class ValueMachine
         }
         // A NaN is identical to itself but not equal.
         bool equal = false;
-        bool isKnown = left.Ref is LibraryObject item && left.Ref == right.Ref ? item.TryEquals(Meter, right, out equal)
+        bool isKnown = left.Ref == right.Ref && left.Object is LibraryObject item ? item.TryEquals(Meter, right, out equal)
             : left.IsFloat && double.IsNaN(left.Float) || left.Ref is ComplexObject { Number: var z } && (double.IsNaN(z.Real) || double.IsNaN(z.Imaginary))
                 || PlainData.TryEquals(Meter, left, right, out equal);
         if (!isKnown)
@@ -182,7 +170,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     private static bool NeedsUserCode(Value value, bool isEquality) =>
-        value.Ref is HeapObject { Class: var type } && (isEquality ? type.HasUserEquality : type.HasUserOrdering);
+        value.Object is { Class: var type } && (isEquality ? type.HasUserEquality : type.HasUserOrdering);
 
     private bool DefinesUnequal(Op* op)
     {
@@ -205,33 +193,18 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Gets the truth value if no method has to be called.</summary>
     internal static bool TryTruth(Value value, out bool truth)
     {
-        truth = value.Bits != 0;
-        switch (value.Ref)
+        if (value.Object is not { } item)
         {
-            case null:
-                return true;
-            case string text:
-                truth = text.Length > 0;
-                return true;
-            case HeapObject { Class.IsBuiltIn: false }:
-                return false;
-            case ListObject list:
-                truth = list.Count > 0;
-                return true;
-            case HashTable table:
-                truth = table.Count > 0;
-                return true;
-            case TupleObject tuple:
-                truth = tuple.Count > 0;
-                return true;
-            case HeapObject item:
-                truth = true;
-                return item is BigIntegerObject or FunctionObject or NativeFunction or BoundMethod or ClassObject or ModuleObject
-                    or GeneratorObject or ExceptionObject;
-            default:
-                if (value.IsFloat) truth = value.Float != 0;
-                return true;
+            truth = value.Ref is string text ? text.Length > 0 : value.IsFloat ? value.Float != 0 : value.Bits != 0;
+            return true;
         }
+        ClassObject type = item.Class;
+        int length = item.PlainLength;
+        truth = length != 0;
+        if (!type.IsBuiltIn)
+            return !type.Has(ClassTraits.Truth | ClassTraits.Length) && (length >= 0 || item is InstanceObject { Payload.IsBound: false });
+        return length >= 0 || item is BigIntegerObject or FunctionObject or NativeFunction or BoundMethod or ClassObject or ModuleObject
+            or GeneratorObject or ExceptionObject;
     }
 
     /// <summary>Continues with the truth of a value, calling <c>__bool__</c> or <c>__len__</c> if necessary.</summary>

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Iridium.Vm.Execution;
 
 namespace Iridium.Vm.Values;
@@ -49,7 +50,7 @@ public sealed unsafe partial class ValueMachine
     internal Value CallWith(Value callee, DictObject? keywords, ReadOnlySpan<Value> arguments)
     {
         _callee = callee;
-        _arguments = arguments.ToArray();
+        _arguments = FastPaths.ToArray(arguments);
         _keywords = keywords;
         Outcome = NativeOutcome.Deferred;
         return default;
@@ -57,10 +58,10 @@ public sealed unsafe partial class ValueMachine
 
     internal Value Defer(string prelude, params ReadOnlySpan<Value> arguments)
     {
-        Value[] given = arguments.ToArray();
-        foreach (ref Value argument in given.AsSpan())
+        Call(PreludeFunction(prelude), arguments);
+        foreach (ref Value argument in _arguments.AsSpan())
             if (!argument.IsBound) argument = Value.None;
-        return Call(PreludeFunction(prelude), given);
+        return default;
     }
 
     /// <summary>
@@ -87,23 +88,28 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>An image stored by an earlier release keeps the prelude, and the behavior, of that release.</summary>
-    internal bool HasPrelude(string name) => Program.Prelude.ContainsKey(name);
+    internal bool HasPrelude(string name) => Program.HasPrelude(name);
 
     /// <summary>
     /// Whether the image is from release 1.0, whose library and stored values rely on that release's behavior.
     /// </summary>
     internal bool IsFirstReleaseImage => !HasPrelude("after_first_release");
 
-    internal FunctionObject PreludeFunction(string name)
+    internal FunctionObject PreludeFunction(string name) =>
+        _usedPrelude is not null && _usedPrelude.TryGet(name, out Value known) ? (FunctionObject)known.Ref! : CreatePreludeFunction(name);
+
+    private FunctionObject CreatePreludeFunction(string name)
     {
-        if (!_prelude.TryGetValue(name, out FunctionObject? function))
-        {
-            if (!Program.Prelude.TryGetValue(name, out FunctionBody? body) && !Program.Prelude.TryGetValue(ResumablePrefix + name, out body))
-                throw new ProgramError(ErrorKind.SystemError, $"the image has no prelude function '{name}'");
-            _prelude[name] = function = new FunctionObject(body, []);
-        }
+        if (_prelude.TryGetValue(name, out FunctionObject? function)) return function;
+        if (!Program.Prelude.TryGetValue(name, out FunctionBody? body) && !Program.Prelude.TryGetValue(ResumablePrefix + name, out body))
+            throw new ProgramError(ErrorKind.SystemError, $"the image has no prelude function '{name}'");
+        _prelude[name] = function = new FunctionObject(body, []);
+        (_usedPrelude ??= new NameMap(2)).TryAdd(name, function);
         return function;
     }
+
+    /// <summary>A faster way to the functions in <see cref="_prelude"/>.</summary>
+    private NameMap? _usedPrelude;
 
     private readonly Dictionary<string, FunctionObject> _prelude = [];
 
@@ -112,9 +118,11 @@ public sealed unsafe partial class ValueMachine
     /// <see cref="Outcome"/>.
     /// </summary>
     /// <returns>True to continue with the following instruction, or false to continue at <see cref="Next"/>.</returns>
-    private bool Complete(ReturnKind kind, Value result)
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private bool Complete(ReturnKind kind, Value result) => result.IsBound ? Finish(kind, result) : CompleteWithOutcome(kind);
+
+    private bool CompleteWithOutcome(ReturnKind kind)
     {
-        if (result.IsBound) return Finish(kind, result);
         NativeOutcome outcome = Outcome;
         Outcome = NativeOutcome.Nothing;
         switch (outcome)
@@ -162,12 +170,18 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Delivers a result to the waiting instruction at <see cref="Next"/>.</summary>
     private bool Finish(ReturnKind kind, Value result)
     {
+        if (kind is not (ReturnKind.Store or ReturnKind.Next)
+            && (kind is < ReturnKind.InPlace or > ReturnKind.OperatorLast || result.Ref == SingletonObject.NotImplemented))
+            return FinishOther(kind, result);
+        FastPaths.Store(ref Register(Next->A), ref result);
+        return true;
+    }
+
+    private bool FinishOther(ReturnKind kind, Value result)
+    {
         Op* op = Next;
         switch (kind)
         {
-            case ReturnKind.Store:
-                Register(op->A) = result;
-                return true;
             case ReturnKind.Discard:
                 return true;
             case ReturnKind.Exit:
@@ -192,10 +206,7 @@ public sealed unsafe partial class ValueMachine
             case ReturnKind.Length:
                 return FinishLength(op, result);
             case >= ReturnKind.InPlace and <= ReturnKind.OperatorLast:
-                return FinishOperator(op, kind, result);
-            case ReturnKind.Next:
-                Register(op->A) = result;
-                return true;
+                return TryNextOperand(op, kind);
             case ReturnKind.Iterator:
                 if (op->C == 1 && result.Ref is GeneratorObject { IsCoroutine: true })
                     return Throw(ErrorKind.TypeError, "__await__() returned a coroutine");

@@ -37,6 +37,9 @@ public sealed unsafe partial class ValueMachine
 
     private bool IsArgument(int place) => place >= _native.First && place < _native.End;
 
+    /// <summary>Keeps a recount from clearing registers that hold the arguments of a call in progress.</summary>
+    internal void HoldArguments(int window, int count) => _native = (window, window + count);
+
     /// <summary>Returns a mark for a newly visited object, higher than all earlier marks.</summary>
     internal int NewMark() => ++_lastMark;
 

@@ -195,9 +195,6 @@ public sealed unsafe partial class ValueMachine
         _ => throw new InvalidOperationException($"{reply} is not a valid reply to {Request}."),
     };
 
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal bool IsPlain(DictObject dict) => dict.Shape == DictShape || dict.Shape == RecordShape;
-
     /// <summary>Deducts the extra fuel that native code charged.</summary>
     internal long Settle()
     {

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Iridium.Vm.Values;
 
 /// <summary>
@@ -6,10 +8,17 @@ namespace Iridium.Vm.Values;
 /// </summary>
 internal sealed class ClassObject : HeapObject
 {
-    private static readonly string[] Orders = ["__lt__", "__le__", "__gt__", "__ge__"];
+    private static readonly (string, ClassTraits)[] TraitsByMember =
+    [
+        ("__hash__", ClassTraits.Hash), ("__eq__", ClassTraits.Equality), ("__ne__", ClassTraits.Inequality),
+        ("__lt__", ClassTraits.Ordering), ("__le__", ClassTraits.Ordering), ("__gt__", ClassTraits.Ordering), ("__ge__", ClassTraits.Ordering),
+        ("__class__", ClassTraits.ClassOverride), ("__getattribute__", ClassTraits.ClassOverride),
+        ("__bool__", ClassTraits.Truth), ("__len__", ClassTraits.Length), ("__contains__", ClassTraits.Contains),
+        ("__getitem__", ClassTraits.GetItem), ("__setitem__", ClassTraits.SetItem), ("__iter__", ClassTraits.Iteration),
+    ];
 
-    private readonly Dictionary<string, Value> _found = [];
-    private Traits? _traits;
+    private NameMap? _found;
+    private ClassTraits _traits;
     private Shape? _openShape;
     private List<ClassObject>? _subclasses;
 
@@ -83,16 +92,29 @@ internal sealed class ClassObject : HeapObject
 
     internal Func<LibraryObject>? Create { get; }
 
-    internal Hashing Hashing => (_traits ?? FindTraits()).Hashing;
+    internal Hashing Hashing => Has(ClassTraits.Unhashable) ? Hashing.Unhashable : Has(ClassTraits.Hash) ? Hashing.UserDefined : Hashing.Plain;
+
+    /// <summary>The members of a built-in type, including inherited ones, once they have been looked up.</summary>
+    internal LibraryIndex.TypeMembers? BuiltInMembers;
+
+    /// <summary>How the class creates instances, if that has been determined since its members last changed.</summary>
+    internal Instantiation Instantiation;
+
+    /// <summary>The <c>__init__</c> that belongs to <see cref="Instantiation"/>, or null if it is built in.</summary>
+    internal FunctionObject? Initializer;
+
+    /// <summary>Whether the class has at least one of the traits.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal bool Has(ClassTraits traits) => ((_traits != 0 ? _traits : FindTraits()) & traits) != 0;
 
     /// <summary>Whether the class has a user-defined <c>__eq__</c>.</summary>
-    internal bool HasUserEquality => (_traits ?? FindTraits()).Compares;
+    internal bool HasUserEquality => Has(ClassTraits.Equality);
 
     /// <summary>Whether the class has a user-defined <c>__lt__</c> or another ordering method.</summary>
-    internal bool HasUserOrdering => (_traits ?? FindTraits()).Orders;
+    internal bool HasUserOrdering => Has(ClassTraits.Ordering);
 
     /// <summary>Whether the class overrides <c>__class__</c>, as proxies do.</summary>
-    internal bool OverridesClass => !IsBuiltIn && (_traits ?? FindTraits()).OverridesClass;
+    internal bool OverridesClass => !IsBuiltIn && Has(ClassTraits.ClassOverride);
 
     /// <summary>Whether the class or an ancestor has nonempty <c>__slots__</c>.</summary>
     internal bool HasSlots =>
@@ -134,17 +156,20 @@ internal sealed class ClassObject : HeapObject
     internal bool Allows(string name) => !IsBuiltIn && (Slots is null || Slots.Contains(name));
 
     /// <summary>Gets the cached result of looking up a name along the MRO. An unbound value records a miss.</summary>
-    internal bool TryGetCached(string name, out Value member) => _found.TryGetValue(name, out member);
+    internal bool TryGetCached(string name, out Value member)
+    {
+        member = default;
+        return _found is not null && _found.TryGet(name, out member);
+    }
 
     /// <summary>Caches a lookup. The cache is not metered, so it holds only a few short names.</summary>
-    internal Value Cache(string name, Value member) =>
-        _found.Count < 256 && name.Length < 64 ? _found[name] = member : member;
-
-    internal void InvalidateLookups()
+    internal Value Cache(string name, Value member)
     {
-        _found.Clear();
-        _found.TrimExcess();
+        if ((_found ??= new NameMap()).Count < 256 && name.Length < 64) _found.TryAdd(name, member);
+        return member;
     }
+
+    internal void InvalidateLookups() => _found = null;
 
     /// <summary>
     /// Fuel for looking up a name, or 0 if the lookup is quick even when every cache misses. What a program pays must not depend on
@@ -153,7 +178,7 @@ internal sealed class ClassObject : HeapObject
     internal long WorkToFind(string name) => IsBuiltIn || Mro.Length < 16 && name.Length < 64 ? 0 : Mro.Length * (64L + name.Length) / 128;
 
     /// <summary>Whether the class has a user-defined <c>__ne__</c>.</summary>
-    internal bool DefinesUnequal => !IsBuiltIn && (_traits ?? FindTraits()).DefinesUnequal;
+    internal bool DefinesUnequal => !IsBuiltIn && Has(ClassTraits.Inequality);
 
     /// <summary>Removes unreachable subclasses. The newest one might still be under construction.</summary>
     internal void KeepSubclasses(int mark)
@@ -236,8 +261,7 @@ internal sealed class ClassObject : HeapObject
     {
         // Covers the lookups that refill the caches.
         meter.Work(Mro.Length / 16 * 64);
-        _traits = null;
-        _found.Clear();
+        (_traits, _found, Instantiation, Initializer) = (default, null, default, null);
         IsConcrete = false;
     }
 
@@ -258,19 +282,17 @@ internal sealed class ClassObject : HeapObject
         return default;
     }
 
-    private Traits FindTraits()
+    private ClassTraits FindTraits()
     {
         Value hash = FindUserMember("__hash__");
         bool changes = this == Classes.List || this == Classes.Dict || this == Classes.Set || this == Classes.ByteArray;
-        Hashing hashing = hash.IsNone || changes ? Hashing.Unhashable
-            : hash.IsBound ? Hashing.UserDefined
-            : !IsBuiltIn && Array.Exists(Mro, one => one is { IsBuiltIn: true, Hashing: Hashing.Unhashable }) ? Hashing.Unhashable
-            : Hashing.Plain;
-        return _traits = new Traits(
-            hashing, FindUserMember("__eq__").IsBound, Array.Exists(Orders, name => FindUserMember(name).IsBound),
-            FindUserMember("__class__").IsBound || FindUserMember("__getattribute__").IsBound,
-            FindUserMember("__ne__").IsBound);
+        bool isUnhashable = hash.IsNone || changes
+            || !hash.IsBound && !IsBuiltIn && Array.Exists(Mro, one => one is { IsBuiltIn: true, Hashing: Hashing.Unhashable });
+        ClassTraits traits = ClassTraits.Known | (isUnhashable ? ClassTraits.Unhashable : 0);
+        // A built-in base may lack __bool__ and __len__, so a mixin behind it can supply them.
+        foreach ((string name, ClassTraits trait) in IsBuiltIn ? [] : TraitsByMember)
+            if (Array.Exists(Mro, one => one.Attributes?.Contains(name) == true) && (trait is ClassTraits.Truth or ClassTraits.Length || FindUserMember(name).IsBound))
+                traits |= trait;
+        return _traits = traits;
     }
-
-    private sealed record Traits(Hashing Hashing, bool Compares, bool Orders, bool OverridesClass, bool DefinesUnequal);
 }

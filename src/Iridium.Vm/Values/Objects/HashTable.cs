@@ -100,13 +100,13 @@ internal abstract class HashTable : HeapObject
         return -1;
     }
 
-    /// <summary>The fast path for a string or integer among keys of the same type.</summary>
+    /// <summary>The fast path for a string, an integer or an object that is hashed by identity, among keys of the same type.</summary>
     /// <returns>
     /// The index, -1 if the key is absent, or -2 if <see cref="TryFind(Meter, Value, out int)"/> is needed.
     /// </returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal int FindFast(ref Value key) =>
-        key.Ref == Value.IntegerTag ? Probe(key.Bits) : key.Ref is string text ? Probe(text) : -2;
+        key.Ref == Value.IntegerTag ? Probe(key.Bits) : key.Ref is string text ? Probe(text) : key.Ref is InstanceObject item ? Probe(item) : -2;
 
     /// <summary>Finds a string by direct comparison, which is faster than hashing in a small table.</summary>
     /// <returns>The same as <see cref="FindFast"/>; -2 if the table is large or a key is not a plain string.</returns>
@@ -131,6 +131,13 @@ internal abstract class HashTable : HeapObject
         if (FindSame(key) is >= -1 and var same) return same;
         int index = FirstNearby(Fold(PlainData.HashString(key, _seed)));
         return index < 0 || _entries[index].Key.String == key ? index : -2;
+    }
+
+    private int Probe(InstanceObject key)
+    {
+        if (key.Identity == 0 || key.Mark == Shared || key.Payload.IsBound || key.Class.Has(ClassTraits.Hash | ClassTraits.Unhashable)) return -2;
+        int index = FirstNearby(Fold(key.Identity));
+        return index < 0 || _entries[index].Key.Ref == key ? index : -2;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -214,9 +221,20 @@ internal abstract class HashTable : HeapObject
 
     internal override long Size => EmptyBytes + EntryBytes * _entries.Length;
 
+    internal override int PlainLength => Count;
+
     /// <remarks>Deleted entries are preserved because iterator positions count them.</remarks>
     internal override void Visit(IFieldVisitor fields)
     {
+        if (fields is MemoryCounter counter)
+        {
+            foreach (ref Entry entry in _entries.AsSpan(0, _used))
+            {
+                counter.Visit(ref entry.Key);
+                counter.Visit(ref entry.Item);
+            }
+            return;
+        }
         int capacity = _entries?.Length ?? 0;
         int count = Count;
         fields.Visit(ref _seed);
@@ -248,30 +266,46 @@ internal abstract class HashTable : HeapObject
 
     private protected bool TryPut(Meter meter, Value key, Value item, bool replace)
     {
-        int known = FindFast(ref key);
-        if (known >= 0)
-        {
-            if (replace) _entries[known].Item = item;
-            return true;
-        }
-        if (!PlainData.TryHash(meter, key, _seed, out long hash)) return false;
-        int folded = Fold(hash);
-        int index = known;
-        if (known != -1 && !TryFind(meter, key, folded, out index)) return false;
-        if (index < 0) AddFolded(meter, key, folded, item);
+        if (!PlainData.TryHash(meter, key, _seed, out long hash) || !TryFind(meter, key, Fold(hash), out int index)) return false;
+        if (index < 0) AddFolded(meter, key, Fold(hash), item);
         else if (replace) _entries[index].Item = item;
+        return true;
+    }
+
+    /// <summary>Gives an empty table room for a number of keys, so that it does not grow step by step.</summary>
+    internal void Reserve(Meter meter, int capacity)
+    {
+        if (_used > 0 || capacity <= _entries.Length) return;
+        meter.Take(EntryBytes * (capacity - _entries.Length));
+        _entries = new Entry[capacity];
+        if (capacity > WithoutBuckets) Index();
+    }
+
+    /// <summary>Fills a new table with the entries of another, which is much faster than adding them one by one.</summary>
+    /// <returns>False, with no change, if this table is not new or the other is mostly empty.</returns>
+    internal bool TryCopyFrom(Meter meter, HashTable other)
+    {
+        int capacity = other._entries.Length;
+        if (_entries.Length > 0 || other._used != other.Count || other.Count * 2 < capacity || _seed != other._seed || GetType() != other.GetType())
+            return false;
+        meter.Take(EntryBytes * capacity);
+        _entries = new Entry[capacity];
+        other._entries.AsSpan(0, other._used).CopyTo(_entries);
+        _buckets = other._buckets is null ? null : [.. other._buckets];
+        (_used, Count, _hasLinkedStrings) = (other._used, other.Count, other._hasLinkedStrings);
         return true;
     }
 
     private bool TryFind(Meter meter, Value key, int hash, out int index)
     {
-        int steps = 0;
-        for (index = _buckets is null ? 0 : _buckets[hash & (_buckets.Length - 1)] - 1; index >= 0 && index < _used;
-            index = _buckets is null ? index + 1 : _entries[index].Next - 1)
+        (Entry[] entries, int[]? buckets) = (_entries, _buckets);
+        int at = buckets is null ? Scan(0, hash) : buckets[hash & (buckets.Length - 1)] - 1;
+        for (int steps = 1; at >= 0; steps++, at = buckets is null ? Scan(at + 1, hash) : entries[at].Next - 1)
         {
-            if (++steps > FreeSteps) meter.Work(1);
-            if (_entries[index].Hash != hash || !_entries[index].Key.IsBound) continue;
-            if (!PlainData.TryEquals(meter, _entries[index].Key, key, out bool equal)) return false;
+            if (steps > FreeSteps) meter.Work(1);
+            if (entries[at].Hash != hash) continue;
+            index = at;
+            if (!PlainData.TryEquals(meter, entries[at].Key, key, out bool equal)) return false;
             if (equal) return true;
         }
         index = -1;
@@ -301,7 +335,10 @@ internal abstract class HashTable : HeapObject
             if (strings >= MaxStringsInBucket) throw new WorkLimitException();
         }
         int index = _used++;
-        _entries[index] = new Entry { Key = key, Item = item, Hash = hash };
+        ref Entry entry = ref _entries[index];
+        FastPaths.Store(ref entry.Key, ref key);
+        FastPaths.Store(ref entry.Item, ref item);
+        entry.Hash = hash;
         Count++;
         if (_buckets is not null) Link(index);
     }
@@ -313,8 +350,9 @@ internal abstract class HashTable : HeapObject
         meter.Take(EntryBytes * (capacity - _entries.Length));
         meter.Work(_used / 16 * 8);
         var entries = new Entry[capacity];
-        int used = 0;
-        for (int index = 0; index < _used; index++)
+        int used = Count == _used ? _used : 0;
+        if (used > 0) _entries.AsSpan(0, used).CopyTo(entries);
+        for (int index = used; index < _used; index++)
             if (_entries[index].Key.IsBound) entries[used++] = _entries[index];
         _entries = entries;
         (Start, _used) = (0, used);

@@ -40,6 +40,9 @@ public abstract class HeapObject
     /// <summary>The object's shallow size in bytes.</summary>
     internal virtual long Size => 56;
 
+    /// <summary>The result of the built-in <c>__len__</c> if it needs neither fuel nor a lookup; otherwise -1.</summary>
+    internal virtual int PlainLength => -1;
+
     /// <summary>Visits every field except the type and the attributes, in a fixed order.</summary>
     internal virtual void Visit(IFieldVisitor fields)
     {

@@ -38,25 +38,19 @@ internal sealed class IteratorObject : HeapObject
         }.Select(name => new ClassObject(name, @base: Classes.Iterator)),
     ];
 
+    private static readonly Shape[] Shapes = [.. Types.Select(type => type.EmptyShape)];
+
     /// <summary>Creates an iterator.</summary>
     /// <param name="kind">The kind of collection.</param>
     /// <param name="source">The collection.</param>
     public IteratorObject(IteratorKind kind, Value source)
-        : base(Types[(int)kind])
+        : base(Shapes[(int)kind])
     {
         Kind = kind;
         Source = source;
-        if (source.Ref is HashTable table) Expected = table.Count;
+        if (source.Table is { } table) Expected = table.Count;
         if (source.Ref is RangeObject range) (Position, Expected, Step) = (range.Start, range.Count, range.Step);
-        if (kind < IteratorKind.ReversedList) return;
-        Position = source.Ref switch
-        {
-            string text => text.Length,
-            ListObject list => list.Count,
-            TupleObject tuple => tuple.Count,
-            HashTable keys => keys.End,
-            _ => 0,
-        };
+        if (kind >= IteratorKind.ReversedList) Position = source.String?.Length ?? source.Table?.End ?? Math.Max(0, source.Object?.PlainLength ?? 0);
     }
 
     public IteratorKind Kind { get; private set; }
@@ -117,8 +111,8 @@ internal sealed class IteratorObject : HeapObject
                 if (Position >= bytes.Count) break;
                 item = (long)bytes.Bytes[(int)Position++];
                 return true;
-            case HashTable table:
-                return TryNextKey(meter, table, out item);
+            case DictObject or SetObject:
+                return TryNextKey(meter, Source.Table!, out item);
         }
         Source = default;
         return false;
@@ -161,6 +155,20 @@ internal sealed class IteratorObject : HeapObject
         Position++;
         FastPaths.Copy(ref item, ref next);
         return true;
+    }
+
+    /// <summary>Ends the iteration if a list, tuple or string has no items left. Otherwise returns false with no change.</summary>
+    internal bool TryEnd()
+    {
+        bool isOver = Kind switch
+        {
+            IteratorKind.List => Source.Ref is ListObject list && Position >= list.Length,
+            IteratorKind.Tuple => Source.Ref is TupleObject tuple && Position >= tuple.Count,
+            IteratorKind.String => Source.Ref is string text && Position == text.Length,
+            _ => false,
+        };
+        if (isOver) Source = default;
+        return isOver;
     }
 
     /// <inheritdoc cref="NativeIterator.TryTakePair"/>

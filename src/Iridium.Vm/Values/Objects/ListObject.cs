@@ -22,9 +22,13 @@ internal sealed class ListObject : HeapObject
     public ListObject(Meter meter, ReadOnlySpan<Value> items)
         : this(meter, items.Length)
     {
-        items.CopyTo(Array);
+        FastPaths.CopyAll(items, Array);
         Length = items.Length;
     }
+
+    /// <summary>Creates a plain list that takes ownership of an array. The caller has charged for both.</summary>
+    internal ListObject(Value[] items)
+        : base(Classes.List) => (Array, Length) = (items, items.Length);
 
     /// <summary>Creates a list that takes ownership of an array that has already been charged for.</summary>
     public static ListObject FromChargedArray(Meter meter, Value[] paid) => new(meter) { Array = paid, Length = paid.Length };
@@ -104,8 +108,7 @@ internal sealed class ListObject : HeapObject
         meter.Take(BytesFor(capacity));
         if (capacity <= 16)
         {
-            // A new short array is faster than a pooled one, because stores into young objects need no card marking.
-            System.Array.Resize(ref Array, capacity);
+            Reallocate(capacity);
             return;
         }
         Value[] larger = meter.RentArray(capacity);
@@ -114,7 +117,27 @@ internal sealed class ListObject : HeapObject
         Array = larger;
     }
 
+    /// <summary>Grows a full list as <see cref="Add"/> would, if that costs no fuel and needs no recount.</summary>
+    internal bool TryGrowFreely(Meter meter)
+    {
+        int capacity = Math.Max(4, 2 * Math.Min(Length, 16));
+        if (capacity > 16 || !meter.HasRoom(BytesFor(capacity))) return false;
+        meter.TakeFromRoom(BytesFor(capacity));
+        Reallocate(capacity);
+        return true;
+    }
+
+    /// <summary>A new short array is faster than a pooled one, because stores into young objects need no card marking.</summary>
+    private void Reallocate(int capacity)
+    {
+        var array = new Value[capacity];
+        FastPaths.CopyAll(Items, array);
+        Array = array;
+    }
+
     internal override long Size => BytesFor(Array.Length);
+
+    internal override int PlainLength => Length;
 
     internal override void Visit(IFieldVisitor fields)
     {

@@ -27,7 +27,11 @@ internal sealed class NativeFunction : HeapObject
         Name = LibraryStrings.Share(name);
         Parameters = NativeParameters.Parse(parameters);
         Code = code;
+        TakesClass = Parameters.Names is ["cls", ..];
     }
+
+    /// <summary>Whether the first parameter is <c>cls</c>, as in <c>__new__</c> and class methods.</summary>
+    internal bool TakesClass { get; }
 
     public string Name { get; }
 

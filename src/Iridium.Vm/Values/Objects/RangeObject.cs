@@ -12,6 +12,11 @@ internal sealed class RangeObject : HeapObject
     {
         ArgumentOutOfRangeException.ThrowIfZero(step);
         (Start, Stop, Step) = (start, stop, step);
+        if (step == 1 && start >= 0)
+        {
+            Count = stop > start ? stop - start : 0;
+            return;
+        }
         Int128 distance = step > 0 ? (Int128)stop - start : (Int128)start - stop;
         Int128 stride = Int128.Abs(step);
         Count = distance <= 0 ? 0 : (long)Int128.Min((distance + stride - 1) / stride, long.MaxValue);

@@ -17,7 +17,7 @@ public sealed class TupleObject : HeapObject
         : base(Classes.Tuple)
     {
         _count = items.Length;
-        if (items.Length > Within) _items = items.ToArray();
+        if (items.Length > Within) _items = FastPaths.ToArray(items);
         else
         {
             if (items.Length > 0) _first = items[0];
@@ -55,8 +55,15 @@ public sealed class TupleObject : HeapObject
 
     internal override long Size => BytesFor(_count);
 
+    internal override int PlainLength => _count;
+
     internal override void Visit(IFieldVisitor fields)
     {
+        if (fields is MemoryCounter counter)
+        {
+            counter.Visit(Items);
+            return;
+        }
         // Always use an array, even for inline items. A restored program cannot observe the difference.
         Value[]? items = fields.IsReading ? null : _items ?? Items.ToArray();
         fields.Visit(ref items);

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 
 namespace Iridium.Vm.Values;
 
@@ -87,18 +88,20 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
 
     public override int ValidateLength(int length, int used) => length;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public override void Visit(ref Value field)
     {
-        switch (field.Ref)
+        if (field.Ref is string text) Add(text);
+        else if (field.Object is { Mark: not HeapObject.Shared } item && item.Mark != _mark)
         {
-            case string text:
-                Add(text);
-                break;
-            case HeapObject item when item.Mark != HeapObject.Shared && item.Mark != _mark:
-                item.Mark = _mark;
-                _waiting.Push(item);
-                break;
+            item.Mark = _mark;
+            _waiting.Push(item);
         }
+    }
+
+    public void Visit(ReadOnlySpan<Value> items)
+    {
+        foreach (ref readonly Value item in items) Visit(ref Unsafe.AsRef(in item));
     }
 
     public override void Visit([NotNullIfNotNull(nameof(field))] ref string? field)

@@ -15,6 +15,8 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
 
     public int Count { get; private set; }
 
+    internal override int PlainLength => Count;
+
     /// <summary>The maximum length, or -1 if unbounded.</summary>
     public long MaxLength
     {

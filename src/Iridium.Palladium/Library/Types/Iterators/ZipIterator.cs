@@ -27,16 +27,27 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
     {
         Value[] sources = _sources!;
         if (sources.Length == 0) return default;
+        if (sources.Length == 2) return NextPair(ref call, sources[0], sources[1]);
         call.Work(sources.Length / 4);
         Value[] row = call.Meter.NewArray<Value>(sources.Length);
         for (int index = 0; index < row.Length; index++)
         {
-            if (call.Machine.TryNext(sources[index], out row[index])) continue;
-            return _isStrict && call.Machine.Outcome == NativeOutcome.Nothing ? CheckLengths(ref call, index) : default;
+            if (!call.Machine.TryNext(sources[index], out row[index])) return End(ref call, index);
         }
         call.Meter.Take(TupleObject.BytesFor(row.Length) - 16L * row.Length);
         return new TupleObject(row);
     }
+
+    private Value NextPair(ref NativeCall call, Value left, Value right)
+    {
+        if (!call.Machine.TryNext(left, out Value first)) return End(ref call, 0);
+        if (!call.Machine.TryNext(right, out Value second)) return End(ref call, 1);
+        call.Meter.Take(TupleObject.BytesFor(2));
+        return new TupleObject(first, second);
+    }
+
+    private Value End(ref NativeCall call, int ended) =>
+        _isStrict && call.Machine.Outcome == NativeOutcome.Nothing ? CheckLengths(ref call, ended) : default;
 
     internal override bool TryTakePair(ref Value first, ref Value second) =>
         _sources is [{ Ref: IteratorObject left }, { Ref: IteratorObject { HasListItem: true } right }] && left != right

@@ -11,7 +11,7 @@ internal static class ListMembers
     {
         var table = new MemberTable
         {
-            { "__new__", "cls, iterable=, /, *args, **kwargs", New },
+            { "__new__", "cls, iterable=, /", New },
             { "__init__", "self, iterable=, /", Initialize },
             { "__len__", "self, /", static (ref call) => Self(ref call).Count },
             { "__iter__", "self, /", static (ref call) => new IteratorObject(IteratorKind.List, call[0]) },
@@ -49,9 +49,6 @@ internal static class ListMembers
         ClassObject type = call.Object<ClassObject>(0);
         // A subclass's arguments are for its __init__.
         if (!type.IsBuiltIn) return new ListObject(call.Meter, 0, type);
-        if (call.Object<DictObject>(3).Count > 0) return call.Raise(ErrorKind.TypeError, "list() takes no keyword arguments");
-        if (call.Object<TupleObject>(2).Count is > 0 and var more)
-            return call.Raise(ErrorKind.TypeError, $"list expected at most 1 argument, got {more + 1}");
         if (!call.Has(1)) return new ListObject(call.Meter);
         if (Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items))
             return new ListObject(call.Meter, items);

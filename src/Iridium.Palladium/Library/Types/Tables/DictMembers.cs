@@ -77,6 +77,7 @@ internal static class DictMembers
     {
         if (source.Ref is DictObject more && (more.Class.IsBuiltIn || call.Machine.FindMember(source, "keys").Ref is NativeFunction))
         {
+            if (dict.TryCopyFrom(call.Meter, more)) return result;
             call.Work(more.Count);
             more.ChargeForDeletedEntries(call.Meter);
             for (int index = 0; index < more.End; index++)
@@ -111,6 +112,7 @@ internal static class DictMembers
     private static DictObject Copy(Meter meter, DictObject dict)
     {
         var copy = new DictObject(meter);
+        if (copy.TryCopyFrom(meter, dict)) return copy;
         meter.Work(dict.Count);
         dict.ChargeForDeletedEntries(meter);
         for (int index = 0; index < dict.End; index++)

@@ -31,6 +31,7 @@ internal static class TableKeys
     public static SetObject Copy(Meter meter, HashTable table, bool isFrozen = false)
     {
         var copy = new SetObject(meter, isFrozen);
+        if (copy.TryCopyFrom(meter, table)) return copy;
         meter.Work(table.Count);
         table.ChargeForDeletedEntries(meter);
         for (int index = 0; index < table.End; index++)

@@ -1,8 +1,6 @@
 using System.Numerics;
-using Iridium.Palladium.Library.Formatting;
-using Iridium.Vm.Values;
 
-namespace Iridium.Palladium.Library;
+namespace Iridium.Vm.Values;
 
 /// <summary>
 /// A running sum. For floats it uses compensated summation, as CPython has since 3.12, so ten times 0.1 is 1.0.
@@ -16,6 +14,12 @@ internal sealed class RunningTotal(Value start) : LibraryObject(Type)
 
     public static ClassObject Type { get; } =
         new("running_total", "builtins", Classes.Object, static () => new RunningTotal(0));
+
+    /// <summary>Lets the prelude add with <c>+</c>. The sum becomes an ordinary value at the first item that is not a number.</summary>
+    public static MemberTable Members { get; } = new()
+    {
+        { "__add__", "self, value, /", Add },
+    };
 
     public Value Result => _total.IsFloat && _compensation != 0 && double.IsFinite(_compensation) ? _total.Float + _compensation : _total;
 
@@ -34,16 +38,35 @@ internal sealed class RunningTotal(Value start) : LibraryObject(Type)
         return Result;
     }
 
-    /// <returns>False if an operand is not a number, so that the general operator is needed.</returns>
-    public bool TryAdd(Meter meter, Value item)
+    /// <summary>Adds an item if that is free. Otherwise returns false with no change.</summary>
+    public bool TryAddInline(Value item)
     {
         if (_total.IsInteger && item.IsIntegral)
         {
             long sum = unchecked(_total.Bits + item.Bits);
-            bool hasOverflown = ((_total.Bits ^ sum) & (item.Bits ^ sum)) < 0;
-            _total = hasOverflown ? Value.Of((BigInteger)_total.Bits + item.Bits) : sum;
-            return true;
+            if (((_total.Bits ^ sum) & (item.Bits ^ sum)) < 0) return false;
+            _total = sum;
         }
+        else if (_total.IsFloat && item.IsFloat) AddFloat(item.Float);
+        else if (_total.IsFloat && item.IsIntegral) _total = _total.Float + item.Bits;
+        else if (_total.IsIntegral && item.IsFloat) _total = _total.Bits + item.Float;
+        else return false;
+        return true;
+    }
+
+    /// <returns>False if an operand is not a number, so that the general operator is needed.</returns>
+    public bool TryAdd(Meter meter, Value item) => TryAddInline(item) || TryAddLarge(meter, item);
+
+    private static Value Add(ref NativeCall call)
+    {
+        var total = call.Object<RunningTotal>(0);
+        bool isAdded = total.TryAdd(call.Meter, call[1]);
+        Value result = total.ChargeResult(call.Meter);
+        return isAdded ? total : call.Defer("sum_items", result, call[1], TupleObject.Empty);
+    }
+
+    private bool TryAddLarge(Meter meter, Value item)
+    {
         bool isTotalInteger = _total.IsIntegral || _total.Ref is BigIntegerObject;
         bool isInteger = item.IsIntegral || item.Ref is BigIntegerObject;
         if (isTotalInteger && isInteger)
@@ -52,7 +75,6 @@ internal sealed class RunningTotal(Value start) : LibraryObject(Type)
             meter.Work((total.GetBitLength() + added.GetBitLength()) / 512);
             _total = Value.Of(total + added);
         }
-        else if (_total.IsFloat && item.IsFloat) AddFloat(item.Float);
         else if (_total.IsFloat && isInteger) _total = _total.Float + PlainData.ToFloat(PlainData.Integer(item));
         else if (isTotalInteger && item.IsFloat) _total = PlainData.ToFloat(PlainData.Integer(_total)) + item.Float;
         else return false;
