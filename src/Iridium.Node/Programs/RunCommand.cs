@@ -55,7 +55,8 @@ public sealed class RunCommand(
     /// <param name="arguments">The program's arguments.</param>
     public ExitCode Run(string path, ImmutableArray<string> arguments, CancellationToken interrupted)
     {
-        Limits limits = (Config is null ? new VmOptions() : RuntimeOptions.From(Config).Vm).ToLimits();
+        VmOptions options = Config is null ? new VmOptions() : RuntimeOptions.From(Config).Vm;
+        Limits limits = options.ToLimits();
         if (LoadedProgram.Load(path, errors, limits) is not { } file) return ExitCode.NotAProgram;
         if (HostedScript.IsNeededFor(file.Image)) return RunHosted(path, file.Image, arguments, interrupted);
         limits = limits with { InstructionFuel = Math.Min(limits.InstructionFuel, Fuel ?? long.MaxValue) };
@@ -72,7 +73,7 @@ public sealed class RunCommand(
         RunResult result;
         try
         {
-            result = Finish(machine, host, interrupted);
+            result = Finish(machine, EngineFor(options), host, interrupted);
         }
         catch (HostFailureException failure)
         {
@@ -128,10 +129,12 @@ public sealed class RunCommand(
         _ => ExitCode.Stopped,
     };
 
-    private RunResult Finish(Machine machine, ConsoleHost host, CancellationToken interrupted)
+    /// <summary>The program goes on in the interpreter while its hot code is compiled on another thread.</summary>
+    internal static IEngine EngineFor(VmOptions options) => options.Jit ? new JitEngine(compile => Task.Run(compile)) : Interpreter.Instance;
+
+    private RunResult Finish(Machine machine, IEngine engine, ConsoleHost host, CancellationToken interrupted)
     {
         List<VmEffect> effects = [];
-        var engine = new JitEngine();
         var calls = new StandaloneCalls(machine, host);
         while (true)
         {

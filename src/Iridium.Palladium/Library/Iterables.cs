@@ -24,7 +24,7 @@ internal static class Iterables
     public static bool TryTake(ref NativeCall call, Value source, out ReadOnlySpan<Value> items)
     {
         items = default;
-        if (source.Ref is HeapObject { Class.IsBuiltIn: true } or string)
+        if (source.Object is { Class.IsBuiltIn: true })
         {
             switch (source.Ref)
             {

@@ -1,4 +1,5 @@
 using System.Reflection.Emit;
+using System.Runtime.CompilerServices;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Isa;
 
@@ -110,6 +111,7 @@ internal sealed partial class RegionCompiler
             : SpeculatedConstants.None;
         var compiler = new RegionCompiler(graph, method.GetILGenerator(), checksFuel, constants);
         compiler.DeclareScopes();
+        EagerCompilation.ReturnIfNull(compiler._il, machineArgument: 0);
         compiler.WritePrologue();
         compiler.WriteBody();
         compiler.WriteExits();
@@ -117,7 +119,9 @@ internal sealed partial class RegionCompiler
         Array.Fill(entries, (short)-1);
         for (int number = 0; number < compiler._entries.Count; number++)
             entries[compiler._entries[number] - start] = (short)number;
-        return new CompiledRegion(start, entries, compiler._usesStack, method.CreateDelegate<RegionCode>());
+        RegionCode code = method.CreateDelegate<RegionCode>();
+        code(null!, ref Unsafe.NullRef<int>(), ref Unsafe.NullRef<double>(), 0, 0);
+        return new CompiledRegion(start, entries, compiler._usesStack, code);
     }
 
     private RegisterCachingScope? ScopeOf(int index) => _graph.IsInside(index) ? _scopes[index - _graph.Start] : null;

@@ -70,6 +70,7 @@ public sealed class Meter
     private long _before;
 
     /// <summary>Marks the start of an instruction that can allocate.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal void BeginInstruction()
     {
         _before = Used;
@@ -77,7 +78,8 @@ public sealed class Meter
     }
 
     /// <summary>An instruction begins, or the next step of a native function that works in steps.</summary>
-    internal void BeginStep() => _unpaidBytes = _scratchBytes = _deepestNesting = 0;
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal void BeginStep() => (_unpaidBytes, _scratchBytes, _deepestNesting) = (0, 0, 0);
 
     /// <summary>Notes how deep native code has recursed, for <see cref="ChargeThrow"/>.</summary>
     internal void Reach(int depth) => _deepestNesting = Math.Max(_deepestNesting, depth);
@@ -123,6 +125,7 @@ public sealed class Meter
     /// Charges for a small allocation before it is made. Exceeding the limit aborts the program at this instruction,
     /// and the program cannot catch that.
     /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal void Take(long bytes)
     {
         Used += bytes;
@@ -168,7 +171,11 @@ public sealed class Meter
     {
         TotalBytes += bytes;
         _unpaidBytes += (bytes < LargeBytes ? bytes : 2 * bytes) + BytesPerFuel;
-        if (_unpaidBytes < FreeBytes) return;
+        if (_unpaidBytes >= FreeBytes) PayForAllocation(bytes);
+    }
+
+    private void PayForAllocation(long bytes)
+    {
         long units = _unpaidBytes / BytesPerFuel;
         _unpaidBytes = 0;
         Work(units);
@@ -195,6 +202,7 @@ public sealed class Meter
     /// <summary>Charges fuel for native code; 1 is about the cost of an instruction. Charge before the work.</summary>
     /// <param name="units">A negative amount is taken for a computation that overflowed, and exceeds every limit.</param>
     /// <exception cref="WorkLimitException">One instruction wants more than <see cref="Isa.Limits.InstructionFuel"/>.</exception>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal void Work(long units)
     {
         Debt += units;

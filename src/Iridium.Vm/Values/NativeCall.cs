@@ -50,6 +50,7 @@ internal ref struct NativeCall
 
     /// <summary>Returns an argument that is a <c>str</c> or an instance of a <c>str</c> subclass.</summary>
     /// <exception cref="ProgramError">TypeError: the argument has another type.</exception>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public readonly string String(int index) => PlainData.Unwrap(this[index]).Ref as string ?? throw Invalid(index, "str");
 
     /// <summary>Returns a string argument that will be used as a key, and charges for hashing it.</summary>
@@ -96,9 +97,12 @@ internal ref struct NativeCall
 
     /// <summary>Returns an argument of a VM or library type.</summary>
     /// <exception cref="ProgramError">TypeError: the argument has another type.</exception>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public readonly T Object<T>(int index)
         where T : HeapObject =>
-        this[index].Ref as T ?? throw Invalid(index, typeof(T).Name.Replace("Object", "").ToLowerInvariant());
+        this[index].Ref as T ?? throw Invalid(index, typeof(T));
+
+    private readonly ProgramError Invalid(int index, Type wanted) => Invalid(index, wanted.Name.Replace("Object", "").ToLowerInvariant());
 
     /// <summary>Completes the call with an exception: <c>return call.Raise(ErrorKind.ValueError, "…");</c></summary>
     public readonly Value Raise(ErrorKind kind, string message) => Machine.Raise(kind, message);

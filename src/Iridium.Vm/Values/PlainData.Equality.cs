@@ -95,9 +95,11 @@ internal static partial class PlainData
     /// <summary>
     /// Returns the underlying value of an instance of a subclass of <c>str</c>, <c>int</c> or a similar type.
     /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal static Value Unwrap(Value value) =>
         value.Ref is InstanceObject { Payload: { IsBound: true } payload } ? payload : value;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool ComparesByProgram(Value value) => value.Object is { Class.HasUserEquality: true };
 
     /// <summary>

@@ -304,6 +304,14 @@ internal static unsafe partial class ValueInterpreter
                 case (byte)Opcode.Iter:
                     if (op->C != 0 || !Iterate(ref r, machine, op->A, op->B)) goto Slow;
                     break;
+                case Special.ConstantItem:
+                    if (!ConstantItem(ref r, machine, op)) goto case (byte)Opcode.Const;
+                    op++;
+                    break;
+                case Special.IntegerItem:
+                    if (!IntegerItem(ref r, machine, op)) goto case Special.Integer;
+                    op++;
+                    break;
                 case Special.SliceItem:
                     if (!Slice(ref r, machine, op[1].A, op[1].B, op->B)) goto Slow;
                     op++;

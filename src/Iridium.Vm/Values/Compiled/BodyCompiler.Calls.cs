@@ -106,6 +106,8 @@ internal sealed unsafe partial class BodyCompiler
             _il.Emit(OpCodes.Call, Member(nameof(FastPaths.TryNative)));
             _il.Emit(OpCodes.Brtrue, _entries[index + 1]);
         }
+        _il.Emit(OpCodes.Ldloc, _function);
+        Require(nameof(FastPaths.IsFunction), Slow(index));
         LoadCallee();
         Load(op);
         _il.Emit(OpCodes.Ldc_I4, count);

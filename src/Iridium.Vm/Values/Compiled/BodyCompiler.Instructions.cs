@@ -36,6 +36,14 @@ internal sealed unsafe partial class BodyCompiler
                 CallWithMachine(nameof(FastPaths.NextPair), op[1].A, op->B);
                 _il.Emit(OpCodes.Brtrue, _entries[index + 2]);
                 break;
+            case Special.ConstantItem or Special.IntegerItem:
+                _il.Emit(OpCodes.Ldarg_2);
+                LoadMachine();
+                Load(op);
+                _il.Emit(OpCodes.Call, Member(op->Code == Special.ConstantItem ? nameof(FastPaths.ConstantItem) : nameof(FastPaths.IntegerItem)));
+                _il.Emit(OpCodes.Brtrue, _entries[index + 2]);
+                WriteArgument(index, op);
+                return;
             case Special.SliceItem:
                 CallWithMachine(nameof(FastPaths.Slice), op[1].A, op[1].B, op->B);
                 _il.Emit(OpCodes.Brtrue, _entries[index + 2]);

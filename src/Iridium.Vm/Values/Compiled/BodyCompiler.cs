@@ -1,6 +1,8 @@
 using System.Reflection;
 using System.Reflection.Emit;
+using System.Runtime.CompilerServices;
 using Iridium.Vm.Isa;
+using Iridium.Vm.Jit;
 
 namespace Iridium.Vm.Values;
 
@@ -68,7 +70,9 @@ internal sealed unsafe partial class BodyCompiler
             [typeof(CompiledBody), typeof(ValueMachine), Reference, typeof(long), typeof(int)],
             typeof(BodyCompiler).Module, skipVisibility: true) { InitLocals = false };
         new BodyCompiler(body, method.GetILGenerator()).Write();
-        return method.CreateDelegate<BodyCode>(compiled);
+        BodyCode code = method.CreateDelegate<BodyCode>(compiled);
+        code(null!, ref Unsafe.NullRef<Value>(), 0, 0);
+        return code;
     });
 
     private static bool[] FindTargets(FunctionBody body)
@@ -117,6 +121,7 @@ internal sealed unsafe partial class BodyCompiler
 
     private void WriteBeginning()
     {
+        EagerCompilation.ReturnIfNull(_il, machineArgument: 1);
         LoadMachine();
         _il.Emit(OpCodes.Ldfld, typeof(ValueMachine).GetField(nameof(ValueMachine.Depth), Any)!);
         _il.Emit(OpCodes.Stloc, _depth);

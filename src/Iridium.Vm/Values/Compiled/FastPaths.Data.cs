@@ -145,6 +145,28 @@ internal static unsafe partial class FastPaths
         return -1;
     }
 
+    /// <summary>CONST and GETITEM, for a dict and a string.</summary>
+    public static bool ConstantItem(ref Value r, ValueMachine machine, Op* op)
+    {
+        if (At(ref r, op[1].B).Ref is not DictObject dict || Item(machine.Constants, op->D).Ref is not string key
+            || dict.Shape != machine.DictShape && dict.Class.Has(ClassTraits.GetItem))
+            return false;
+        int place = dict.FindWithHint(key, ref op[1].E);
+        if (place >= 0) Store(ref At(ref r, op[1].A), ref dict.ItemAt(place));
+        return place >= 0;
+    }
+
+    /// <summary>An integer constant and GETITEM, for a sequence.</summary>
+    public static bool IntegerItem(ref Value r, ValueMachine machine, Op* op)
+    {
+        long index = *(long*)&op->D;
+        if (At(ref r, op[1].B).Ref is not ListObject list) return GetAt(machine, ref At(ref r, op[1].A), At(ref r, op[1].B).Ref, index);
+        if (index < 0) index += list.Length;
+        if (list.Shape != machine.ListShape || (ulong)index >= (ulong)list.Length) return false;
+        Store(ref At(ref r, op[1].A), ref Item(list.Array, (int)index));
+        return true;
+    }
+
     /// <summary>SLICE and GETITEM. The slice object is charged for but never allocated.</summary>
     public static bool Slice(ref Value r, ValueMachine machine, int a, int source, int bounds) =>
         At(ref r, bounds + 2 * Op.Bytes).IsNone

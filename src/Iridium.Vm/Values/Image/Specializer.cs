@@ -37,6 +37,12 @@ internal static class Special
 
     /// <summary>SLICE followed by GETITEM with it as the key.</summary>
     public const byte SliceItem = 211;
+
+    /// <summary>CONST followed by GETITEM with it as the key. <see cref="Op.E"/> of the GETITEM is a hint for the search.</summary>
+    public const byte ConstantItem = 212;
+
+    /// <summary>An integer constant followed by GETITEM with it as the index.</summary>
+    public const byte IntegerItem = 213;
 }
 
 /// <summary>Selects the fastest operation for each instruction.</summary>
@@ -95,9 +101,16 @@ internal static class Specializer
         if (ops[0].Plain == Opcode.Next && ops[1] is { Plain: Opcode.Unpack, D: 2 } && ops[1].B == ops[0].A
             && (ops[1].A == ops[0].A || !IsLiveAt(live, 2, ops[0].A)))
             return Special.NextPair;
-        if (ops[0].Plain == Opcode.Slice && ops[1].Plain == Opcode.Getitem && ops[1].C == ops[0].A && ops[1].B != ops[0].A
-            && (ops[1].A == ops[0].A || !IsLiveAt(live, 2, ops[0].A)))
-            return Special.SliceItem;
+        if (ops[1].Plain == Opcode.Getitem && ops[1].C == ops[0].A && ops[1].B != ops[0].A && (ops[1].A == ops[0].A || !IsLiveAt(live, 2, ops[0].A)))
+        {
+            return ops[0].Code switch
+            {
+                (byte)Opcode.Slice => Special.SliceItem,
+                (byte)Opcode.Const => Special.ConstantItem,
+                Special.Integer => Special.IntegerItem,
+                _ => null,
+            };
+        }
         if (ops[0].Code == Special.None && ops[1].Plain == Opcode.Return && ops[1].A == ops[0].A) return Special.ReturnNone;
         if (ops[0].Code != Special.Integer || ops[1].C != ops[0].A || ops[1].B == ops[0].A) return null;
         bool isSeen = ops[1].A != ops[0].A && live[2].Contains(ops[0].A / Op.Bytes);

@@ -141,7 +141,7 @@ public sealed unsafe partial class ValueMachine
         return Continue(FinishGenerator(Suspend(), value));
     }
 
-    /// <summary>The fast path of NEXT: starts a generator, or resumes one that is suspended at a YIELD outside any handler.</summary>
+    /// <summary>The fast path of NEXT: starts a generator, or resumes one that is not handling an exception.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     internal bool TryResume(GeneratorObject generator, Op* op, long budget)
     {
@@ -149,7 +149,7 @@ public sealed unsafe partial class ValueMachine
         FunctionBody body = generator.Body;
         Op* at = body.Start + generator.Instruction;
         int depth = Depth + 1;
-        if (generator.HasStarted && at->Plain != Opcode.Yield || depth >= PlainFrames) return false;
+        if (generator.HasStarted && at->Plain is not (Opcode.Yield or Opcode.Delegate) || depth >= PlainFrames) return false;
         ref Frame frame = ref Frames[depth];
         int window = Unsafe.Subtract(ref frame, 1).Top;
         int top = window + body.Registers;
@@ -164,7 +164,12 @@ public sealed unsafe partial class ValueMachine
         (Base, Depth) = (window, depth);
         ref Value r = ref FastPaths.Item(Stack, window);
         Copy(ref FastPaths.Item(generator.Registers, 0), ref r, body.KeptAt(generator.Instruction));
-        if (generator.HasStarted) FastPaths.None(ref r, at++->A);
+        if (generator.HasStarted)
+        {
+            FastPaths.None(ref r, at->A);
+            // DELEGATE is executed again for each item.
+            if (at->Plain == Opcode.Yield) at++;
+        }
         generator.HasStarted = true;
         Budget = budget + ((byte*)at - (byte*)op) - Op.Bytes;
         Next = at;

@@ -146,7 +146,7 @@ public sealed unsafe partial class ValueMachine
         return name switch
         {
             "__class__" => TypeOf(target),
-            "__dict__" => target.Ref is HeapObject { Class.Slots: null } item ? DictionaryOf(item) : default,
+            "__dict__" => target.Object is { Class.Slots: null } item ? DictionaryOf(item) : default,
             "__doc__" when target.Ref is not (BoundMethod or MethodWrapper) => Value.None,
             "__weakref__" when type.Allows(name) => Value.None,
             _ => FindOptional(target, name),

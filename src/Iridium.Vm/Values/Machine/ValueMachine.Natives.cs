@@ -86,7 +86,7 @@ public sealed unsafe partial class ValueMachine
     /// </remarks>
     private Value RunBound(NativeFunction native, int window, int count)
     {
-        if (native.Receiver is { } receiver && !IsExactly(native, receiver, Stack[window])
+        if (native.Receiver is { } receiver && !IsValidReceiver(native, receiver, Stack[window])
             && FindInvalidReceiver(native, receiver, Stack[window]) is { } wrong)
             return Raise(ErrorKind.TypeError, wrong);
         HoldArguments(window, count);
@@ -123,8 +123,8 @@ public sealed unsafe partial class ValueMachine
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static bool IsExactly(NativeFunction native, ClassObject receiver, Value first) =>
-        receiver == (!native.IsMethod ? first.Ref : first.Ref is string ? Classes.Str : Classes.Of(first));
+    private static bool IsValidReceiver(NativeFunction native, ClassObject receiver, Value first) =>
+        native.IsMethod ? Classes.Of(first).IsSubclassOf(receiver) : receiver == first.Ref;
 
     /// <summary>
     /// Returns why a method rejects a <c>self</c> or <c>cls</c>, or null. Distinct Python types can share a C# class,
@@ -135,8 +135,7 @@ public sealed unsafe partial class ValueMachine
     {
         (string owner, string name) = (receiver.Name, native.Name);
         if (native.IsMethod)
-            return Classes.Of(first).IsSubclassOf(receiver) ? null
-                : $"descriptor '{name}' for '{owner}' objects doesn't apply to a '{Classes.Of(first).FullName}' object";
+            return $"descriptor '{name}' for '{owner}' objects doesn't apply to a '{Classes.Of(first).FullName}' object";
         if (first.Ref is not ClassObject type) return $"{owner}.{name}(X): X is not a type object ({Classes.Of(first).FullName})";
         if (!type.IsSubclassOf(receiver)) return $"{owner}.{name}({type.Name}): {type.Name} is not a subtype of {owner}";
         return type.IsBuiltIn && name == "__new__" && _index.Find(type, name).Ref != native

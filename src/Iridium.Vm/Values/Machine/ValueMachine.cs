@@ -196,6 +196,7 @@ public sealed unsafe partial class ValueMachine
     };
 
     /// <summary>Deducts the extra fuel that native code charged.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal long Settle()
     {
         if (Meter.Debt != 0) Budget -= Meter.TakeDebt() * Op.Bytes;

@@ -175,6 +175,7 @@ internal sealed class ClassObject : HeapObject
     /// Fuel for looking up a name, or 0 if the lookup is quick even when every cache misses. What a program pays must not depend on
     /// caches, so instructions do not cache a lookup that has a price.
     /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal long WorkToFind(string name) => IsBuiltIn || Mro.Length < 16 && name.Length < 64 ? 0 : Mro.Length * (64L + name.Length) / 128;
 
     /// <summary>Whether the class has a user-defined <c>__ne__</c>.</summary>

@@ -108,6 +108,20 @@ internal abstract class HashTable : HeapObject
     internal int FindFast(ref Value key) =>
         key.Ref == Value.IntegerTag ? Probe(key.Bits) : key.Ref is string text ? Probe(text) : key.Ref is InstanceObject item ? Probe(item) : -2;
 
+    /// <summary>
+    /// Like <see cref="FindFast"/>, but first looks where the key was in the previous table, since records have the same keys in the
+    /// same order. No search in so small a table costs fuel, so the hint changes no price.
+    /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal int FindWithHint(string key, ref int hint)
+    {
+        if (_used > FreeSteps || key.Length > FreeLength) return Probe(key);
+        int index = hint;
+        if ((uint)index < (uint)_used && _entries[index].Key.Ref is string text && text == key) return index;
+        if ((index = Probe(key)) >= 0) hint = index;
+        return index;
+    }
+
     /// <summary>Finds a string by direct comparison, which is faster than hashing in a small table.</summary>
     /// <returns>The same as <see cref="FindFast"/>; -2 if the table is large or a key is not a plain string.</returns>
     private int FindSame(string key)
@@ -346,7 +360,8 @@ internal abstract class HashTable : HeapObject
     /// <summary>Compacts the table if many entries are deleted; otherwise doubles it.</summary>
     private void MakeRoom(Meter meter)
     {
-        int capacity = Count > _used / 2 ? Math.Max(4, 2 * _used) : Math.Max(4, _used);
+        // Many records have a few more than eight keys, and programs keep many records.
+        int capacity = Math.Max(4, Count <= _used / 2 ? _used : _used is >= 6 and <= WithoutBuckets ? 12 : 2 * _used);
         meter.Take(EntryBytes * (capacity - _entries.Length));
         meter.Work(_used / 16 * 8);
         var entries = new Entry[capacity];

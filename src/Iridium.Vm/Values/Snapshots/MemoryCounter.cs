@@ -19,6 +19,9 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     /// <summary>Each object is likely to be a cache miss or two.</summary>
     private const int FuelPerObject = 2;
 
+    private const int RecentStrings = 256;
+
+    private readonly string?[] _recent = new string?[RecentStrings];
     private readonly Stack<HeapObject> _waiting = new();
     private readonly StringIdentitySet _texts = _spareStrings?.Target as StringIdentitySet ?? new();
     private long _bytes;
@@ -147,6 +150,10 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     {
         if (text is "" or [<= '\xFF']) return;
         _stringReferences++;
+        // Keys and categories recur in every record, and this is much faster than hashing by identity.
+        ref string? recent = ref _recent[(text.Length * 31 + text[0] * 7 + text[^1]) & (RecentStrings - 1)];
+        if (ReferenceEquals(recent, text)) return;
+        recent = text;
         if (Machine.Program.NumberOf(text) == -1 && _texts.Add(text)) _bytes += ValueMachine.StringBytes(text.Length);
     }
 }
