@@ -5,11 +5,6 @@ namespace Iridium.Vm.Values;
 /// <remarks>Calls of native code.</remarks>
 public sealed unsafe partial class ValueMachine
 {
-    /// <summary>Consulting the backstop takes longer than a typical native call.</summary>
-    private const int CallsPerBackstopCheck = 16;
-
-    private uint _nativeCalls;
-
     /// <summary>
     /// CALLV without keyword arguments, for a callee that is not a Python function. This is usually a native function
     /// with all its arguments.
@@ -108,7 +103,7 @@ public sealed unsafe partial class ValueMachine
             return Defer("call_with_indexes", native, Stack[window]);
         }
         if (result.Object is not (null or ListObject)) Meter.Take(IteratorBytes);
-        if (++_nativeCalls % CallsPerBackstopCheck == 0) Meter.CheckBackstop?.Invoke();
+        Meter.CheckBackstop?.Invoke();
         return result;
     }
 
