@@ -97,7 +97,7 @@ internal sealed partial class FunctionCompiler
         for (int i = 0; i < names.Count; i++) captured.Add((names[i], first + i));
     }
 
-    /// <summary>Calls a prelude function that returns the parts of a matching value, or None.</summary>
+    /// <summary>Calls a library function that returns the parts of a matching value, or None.</summary>
     /// <returns>The register with the parts. Higher registers are free.</returns>
     private int EmitDestructuring(string function, CodeLabel fails, int value, params ReadOnlySpan<Action<int>> arguments)
     {
@@ -122,7 +122,7 @@ internal sealed partial class FunctionCompiler
             if (sequence.Items[i] is Pattern.Star) star = i;
         }
         int count = sequence.Items.Length;
-        int parts = EmitDestructuring("match_sequence", fails, value,
+        int parts = EmitDestructuring("_match_sequence", fails, value,
             register => LoadConstant(star < 0 ? count : count - 1, register),
             register => LoadConstant(star >= 0, register));
         if (count == 0) return;
@@ -155,7 +155,7 @@ internal sealed partial class FunctionCompiler
     {
         int count = mapping.Items.Length;
         ImmutableArray<Expression> keys = [.. mapping.Items.Select(item => item.Key)];
-        int parts = EmitDestructuring("match_mapping", fails, value,
+        int parts = EmitDestructuring("_match_mapping", fails, value,
             register => Evaluate(new Expression.Tuple(keys, mapping.Span), register),
             register => LoadConstant(mapping.Rest is not null, register));
         // The values in key order, followed by a dict of the rest if the pattern captures it.
@@ -172,7 +172,7 @@ internal sealed partial class FunctionCompiler
     {
         ImmutableArray<Pattern> items = [.. type.Positional, .. type.Keywords.Select(keyword => keyword.Value)];
         Value[] names = [.. type.Keywords.Select(keyword => (Value)keyword.Name)];
-        int parts = EmitDestructuring("match_class", fails, value,
+        int parts = EmitDestructuring("_match_class", fails, value,
             register => Evaluate(type.Type, register),
             register => LoadConstant(type.Positional.Length, register),
             register => LoadConstant(new TupleObject(names), register));

@@ -26,5 +26,6 @@ internal static class PlainAttributes
 
     /// <summary>Whether a property or another descriptor takes precedence over the attribute.</summary>
     private static bool IsHidden(ValueMachine machine, ClassObject type, string name) =>
-        machine.FindMember(type, name).Ref is PropertyObject or InstanceObject;
+        machine.FindMember(type, name) is var member && (member.Ref is PropertyObject || member.Ref is InstanceObject
+            && (machine.FindMember(member, "__set__").IsBound || machine.FindMember(member, "__delete__").IsBound));
 }

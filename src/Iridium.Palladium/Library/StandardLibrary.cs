@@ -121,7 +121,7 @@ public sealed class StandardLibrary : ILibrary
     private static ClassObject[] Iterators() =>
     [
         EnumerateIterator.Type, ZipIterator.Type, MapIterator.Type, LazyTypes.Filter, LazyTypes.Reversed,
-        DequeIterator.Type, RegexTask.Type, .. ChoiceIterator.Types,
+        DequeIterator.Type, RegexTask.Type, ChainIterator.Type, SliceIterator.Type, PairwiseIterator.Type, .. ChoiceIterator.Types,
     ];
 
     private static void Add(Dictionary<ClassObject, Dictionary<string, Value>> members, ClassObject type, MemberTable table)
@@ -165,7 +165,7 @@ public sealed class StandardLibrary : ILibrary
         MemberTable[] tables =
         [
             CoreFunctions.Table, Intrinsics.Functions, OutputFunctions.Table, IterationFunctions.Table, NumberFunctions.Table,
-            ForbiddenFunctions.Table, ImportMembers.Functions,
+            ForbiddenFunctions.Table, PatternFunctions.Table, ImportMembers.Functions,
         ];
         foreach (MemberTable table in tables)
             foreach ((string name, Value function) in table) names[name] = function;

@@ -111,7 +111,9 @@ internal static partial class PlainData
         hash = 0;
         switch (item.Class.Hashing)
         {
-            case Hashing.UserDefined:
+            case Hashing.ByName when item is InstanceObject member && member.GetAttribute("_name_") is { Ref: string } name:
+                return TryHash(meter, name, meter.Seed, depth, out hash);
+            case Hashing.UserDefined or Hashing.ByName:
                 return false;
             case Hashing.Unhashable:
                 throw new ProgramError(ErrorKind.TypeError, $"unhashable type: '{item.Class.FullName}'");

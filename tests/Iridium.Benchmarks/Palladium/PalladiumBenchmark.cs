@@ -55,8 +55,7 @@ internal sealed partial class PalladiumBenchmark : IBenchmark
         }
         using CPython.Worker theirs = cpython.Load(file.Path);
         var ours = new LoadedScript(source, mode == "warm" ? new JitEngine() : Interpreter.Instance, clock);
-        // .NET optimizes a method in several steps, so one run is not enough.
-        for (double spent = 0; spent < 1.5;) spent += ours.Call("main").Seconds;
+        WarmUp.UntilCompiled(() => ours.Call("main"));
         return Compare(() => ours.Call("main"), () => theirs.Call("main"));
 
         Figure Compare(Func<Timed> iridium, Func<Timed> other) =>
@@ -76,7 +75,11 @@ internal sealed partial class PalladiumBenchmark : IBenchmark
         using var file = new TemporaryScript(source);
         using CPython.Worker theirs = cpython.Value.Load(file.Path);
         var ours = new LoadedScript(source, new JitEngine(), clock);
-        int[] counts = [.. functions.Select(function => WarmUp(ours, function, Math.Max(0.25, 1.5 / functions.Length)))];
+        int[] counts = [.. functions.Select(_ => 200)];
+        WarmUp.UntilCompiled(() =>
+        {
+            for (int index = 0; index < functions.Length; index++) counts[index] = Calibrate(ours, functions[index], counts[index]);
+        });
         foreach ((string function, int count) in functions.Zip(counts))
         {
             yield return Duel.Run($"operation {function}", "per us", options.Rounds, () => count / ours.Call(function, count).Seconds / 1e6, null,
@@ -85,10 +88,9 @@ internal sealed partial class PalladiumBenchmark : IBenchmark
     }
 
     /// <returns>The number of repetitions that takes about 10 ms.</returns>
-    private static int WarmUp(LoadedScript script, string function, double seconds)
+    private static int Calibrate(LoadedScript script, string function, int count)
     {
-        int count = 200;
-        for (double spent = 0; spent < seconds;)
+        for (double spent = 0; spent < 0.05;)
         {
             double used = script.Call(function, count).Seconds;
             spent += used;

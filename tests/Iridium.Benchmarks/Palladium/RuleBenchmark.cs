@@ -74,13 +74,13 @@ internal static class RuleBenchmark
         foreach (string form in (string[])["record", "json"])
         {
             string? expected = null;
-            string warm = $"embedded, warm, {form}", first = $"embedded, first 20,000 calls, {form}";
+            string warm = $"embedded warm {form}", first = $"embedded first 20000 calls {form}";
             if (options.Wants(warm))
             {
                 object[] events = Events(form);
                 Func<object, Decision> ours = StartIridium(form), theirs = StartJint(form);
-                foreach (Func<object, Decision> decide in new[] { ours, theirs })
-                    for (double spent = 0; spent < 3;) spent += Time(() => decide, events, clock).Seconds;
+                WarmUp.UntilCompiled(() => Time(() => ours, events, clock));
+                WarmUp.UntilCompiled(() => Time(() => theirs, events, clock));
                 yield return Duel.Run(warm, "calls/s", options.Rounds, () => Rate(Time(() => ours, events, clock)), "at least 3",
                     ("Jint", () => Rate(Time(() => theirs, events, clock)))).Single();
             }

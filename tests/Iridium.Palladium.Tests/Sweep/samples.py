@@ -11,7 +11,7 @@ What is slow only for one combination of arguments, or for code of an unusual sh
 The test supplies hidden(name), a function of the library that scripts cannot name; pending(function, *arguments), the object
 with which a native function asks to be continued; and construct(class_name, *arguments), which calls a C# constructor.
 """
-import array, collections, datetime, decimal, hashlib, hmac, itertools, json, operator, random, re, struct, time, types, typing, zlib, zoneinfo
+import array, collections, dataclasses, datetime, decimal, functools, hashlib, hmac, itertools, json, operator, random, re, struct, time, types, typing, zlib, zoneinfo
 
 D = decimal.Decimal
 
@@ -37,6 +37,12 @@ class Text(str):
 
 
 Point = collections.namedtuple("Point", "x y")
+
+
+@dataclasses.dataclass
+class Record:
+    a: object
+    b: list = dataclasses.field(default_factory=list)
 
 
 def generator():
@@ -189,6 +195,12 @@ SMALL = {
     "union": lambda: int | str,
     "tuple field": lambda: Point.x,
     "tuple factory": lambda: hidden("_records.maker")("P", ("x",), {}),
+    "record": lambda: Record(1),
+    "record initializer": lambda: hidden("_records.initializer")(("a",), 1, {}, {}, False, None, {}),
+    "cache lookup": lambda: hidden("_caching.cache_lookup")({}, [0, 0], True, len),
+    "chain": lambda: itertools.chain([1], [2]),
+    "islice": lambda: itertools.islice([1, 2], 1, 2),
+    "pairwise": lambda: itertools.pairwise([1, 2, 3]),
     "deque": lambda: collections.deque([1, 2]),
     "deque iterator": lambda: iter(collections.deque([1])),
     "product": lambda: itertools.product([1], [2]),
@@ -336,6 +348,20 @@ CALLS = {
     "_struct.unpack_from": lambda: ("b", b"a"),
     "_struct.iter_unpack": lambda: ("c", b"a"),
     "_records.bind": lambda: ("f", ("a",), {}, (1,), {}),
+    "initializer.__new__": lambda: (hidden("_records.initializer"), ("a",), 1, {}, {}, False, None, {}),
+    "cache_lookup.__new__": lambda: (hidden("_caching.cache_lookup"), {}, [0, 0], True, len),
+    "_records.replace_fields": lambda: (Record(1), {"a": 2}),
+    **dict.fromkeys(["_records.fields_equal", "_records.fields_less"], lambda: (Record(1), Record(1), ("a", "b"))),
+    **dict.fromkeys(["_records.field_values", "_records.fields_repr"], lambda: (Record(1), ("a", "b"))),
+    "_match_sequence": lambda: ([1], 1, True),
+    "_match_mapping": lambda: ({"a": 1}, ("a",), False),
+    "_match_class": lambda: (Record(1), Record, 1, ("b",)),
+    "_csv_rows.split_row": lambda: ('a,"b"', ",", '"'),
+    "_csv_rows.join_row": lambda: (["a", 1], ",", '"', "\n"),
+    "_itertools.chain_containers": lambda: (([1], [2]),),
+    "_itertools.slice_container": lambda: ([1, 2], 1, None),
+    "_itertools.pair_container": lambda: ([1, 2],),
+    **{f"_bisect.{name}_{side}": lambda: ([1, 2], 1) for name in ("bisect", "insort") for side in ("left", "right")},
     "_json.loads": lambda: ("[1]",),
     "_json.read_at": lambda: ("1", 0),
     "unicodedata.lookup": lambda: ("SPACE",),
@@ -420,6 +446,9 @@ INSTRUCTIONS = {
     "star": lambda a: (lambda *rest: 1)(*a),
     "double star": lambda a: (lambda **rest: 1)(**a),
     "unpack": unpack,
+    "dataclass": lambda a, b: Record(a, b=b),
+    "named tuple": lambda a, b: Point(a, y=b),
+    "cached call": lambda a: functools.lru_cache(lambda key: 1)(a),
     "except": catch,
 }
 

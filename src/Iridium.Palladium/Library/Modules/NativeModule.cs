@@ -18,7 +18,10 @@ internal sealed record NativeModule(string Name, MemberTable Members)
     public static IReadOnlyList<NativeModule> All { get; } =
     [
         ArrayObject.Module,
+        BisectModule.Module,
+        CacheLookup.Module,
         CollectionsModule.Module,
+        CsvModule.Module,
         HeapModule.Module,
         HostCallModule.Module,
         Programs.TasksModule.Module,

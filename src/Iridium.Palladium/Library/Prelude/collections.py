@@ -1,4 +1,4 @@
-# The parts of deques and heaps that call user-defined comparisons.
+# The parts of deques, heaps and binary searches that call user-defined comparisons.
 
 
 def deque_missing(value):
@@ -58,6 +58,22 @@ def heap_push_pop(heap, item):
         heap[0] = item
         return heap_sink(heap, 0, 0, first)
     return item
+
+
+def bisect_items(items, item, low, high, key, is_right, inserts):
+    wanted = key(item) if inserts and key is not None else item
+    if high is None:
+        high = len(items)
+    while low < high:
+        middle = (low + high) // 2
+        found = items[middle] if key is None else key(items[middle])
+        if wanted < found if is_right else not found < wanted:
+            high = middle
+        else:
+            low = middle + 1
+    if not inserts:
+        return low
+    items.insert(low, item)
 
 
 def item_of(value, key):

@@ -369,7 +369,7 @@ class Enum(metaclass=EnumType):
     def __format__(self, format_spec):
         return format(str(self), format_spec)
 
-    def __hash__(self):
+    def __hash__(self):                        # the VM knows this method; see Hashing.ByName
         return hash(self._name_)
 
     def __dir__(self):

@@ -1,4 +1,4 @@
-from _collections import count_items, deque
+from _collections import count_items, deque, most_common, move_to_end
 
 from _mapping import ChainMap, UserDict, _nothing
 from _namedtuple import namedtuple
@@ -99,6 +99,8 @@ class OrderedDict(dict):
         return key, dict.pop(self, key)
 
     def move_to_end(self, key, last=True):
+        if last and move_to_end(self, key):
+            return
         value = dict.pop(self, key)
         others = [] if last else list(dict.items(self))
         if not last:
@@ -121,7 +123,10 @@ class OrderedDict(dict):
 
 class Counter(dict):
     def __init__(self, iterable=None, /, **kwds):
-        self.update(iterable, **kwds)
+        if kwds:
+            self.update(iterable, **kwds)
+        else:
+            self.update(iterable)
 
     def __missing__(self, key):
         return 0
@@ -142,7 +147,7 @@ class Counter(dict):
     def update(self, iterable=None, /, **kwds):
         if iterable is None:
             pass
-        elif not hasattr(iterable, "items"):
+        elif type(iterable) is list or not hasattr(iterable, "items"):
             for item in count_items(self, iterable):
                 self[item] = self.get(item, 0) + 1
         elif self:
@@ -162,6 +167,8 @@ class Counter(dict):
             self.subtract(kwds)
 
     def most_common(self, n=None):
+        if type(self) is Counter and (pairs := most_common(self, n)) is not None:
+            return pairs
         pairs = sorted(self.items(), key=lambda pair: pair[1], reverse=True)
         return pairs if n is None else pairs[:len(range(n))]
 

@@ -1,5 +1,6 @@
-from _collections import deque
+from _collections import copy_plain, deque
 from copyreg import __newobj__, __newobj_ex__, dispatch_table
+from _records import assign, plain_state
 from _sys import copy_iterator, special
 
 
@@ -10,7 +11,7 @@ class Error(Exception):
 error = Error
 
 _nothing = object()
-_constants = (type(None), type(...), type(NotImplemented), int, float, bool, complex, str, bytes, type, range,
+_constants = (str, int, float, bool, type(None), type(...), type(NotImplemented), complex, bytes, type, range,
               property, type(lambda: 0), type(len))
 _moving = ("generator", "coroutine", "async_generator", "module", "frame", "traceback", "memoryview", "mappingproxy",
            "dict_keys", "dict_values", "dict_items")
@@ -18,9 +19,11 @@ _moving = ("generator", "coroutine", "async_generator", "module", "frame", "trac
 
 def copy(x):
     kind = type(x)
+    if kind is dict or kind is list or kind is set:
+        return x.copy()
     if kind in _constants or kind in (tuple, frozenset, slice) or isinstance(x, type):
         return x
-    if kind in (list, dict, set, bytearray, deque):
+    if kind is bytearray or kind is deque:
         return x.copy()
     if own := getattr(kind, "__copy__", None):
         return own(x)
@@ -29,11 +32,13 @@ def copy(x):
 
 def deepcopy(x, memo=None, _nil=[]):
     """`memo` maps ids to copies and keeps the originals alive, so that no id is reused."""
+    if memo is None:
+        if (result := copy_plain(x, _nothing)) is not _nothing:
+            return result
+        memo = {}
     kind = type(x)
     if kind in _constants:
         return x
-    if memo is None:
-        memo = {}
     result = memo.get(id(x), _nothing)
     if result is not _nothing:
         return result
@@ -73,6 +78,12 @@ def replace(obj, /, **changes):
 def _rebuilt(x, copied, memo):
     if iterator := copy_iterator(x):
         return iterator
+    if (state := plain_state(x)) is not None and type(x) not in dispatch_table:
+        result = memo[id(x)] = object.__new__(type(x))
+        names, values = state
+        if not assign(result, names, values := tuple([copied(value) for value in values]), True):
+            _set_state(result, dict(zip(names, values)))
+        return result
     own = special(x, "__reduce_ex__")
     registered = dispatch_table.get(type(x))
     recipe = own(x, 4) if own and not registered else (registered or special(x, "__reduce__") or _recipe)(x)

@@ -1,3 +1,4 @@
+from _csv_rows import join_row, split_row
 from _re import escape, finditer, search
 from _types import GenericAlias
 
@@ -72,7 +73,25 @@ def field_size_limit(new_limit=None):
     return old
 
 
+_default = None
+
+
 def _chosen(dialect, options):
+    global _default
+    if options or dialect != "excel" or _dialects.get("excel") is not excel:
+        return _combined(dialect, options)
+    # CPython also reads the class only once.
+    _default = _default or _combined(dialect, options)
+    return _default
+
+
+def _is_usual(dialect, quotings):
+    """Whether the native code can read and write most rows of the dialect."""
+    return (dialect.quoting in quotings and dialect.doublequote and dialect.escapechar is None
+            and not dialect.skipinitialspace)
+
+
+def _combined(dialect, options):
     base = get_dialect(dialect) if isinstance(dialect, str) else dialect
     result = object.__new__(Dialect)
     if options.get("quotechar", "") is None:
@@ -117,22 +136,16 @@ class reader:
         self._lines = iter(csvfile)
         self.dialect = _chosen(dialect, fmtparams)
         self.line_num = 0
-        # A line without special characters only needs splitting.
-        self._is_plain = self.dialect.quoting in (QUOTE_MINIMAL, QUOTE_ALL) and not self.dialect.skipinitialspace
-        self._marks = [mark for mark in (self.dialect.quotechar, self.dialect.escapechar, "\r", "\n") if mark]
+        self._is_usual = _is_usual(self.dialect, (QUOTE_MINIMAL, QUOTE_ALL))
 
     def __iter__(self):
         return self
 
     def __next__(self):
         line = self._next_line()
-        if self._is_plain and len(line) <= _field_limit:
-            text = line.removesuffix("\n").removesuffix("\r")
-            for mark in self._marks:
-                if mark in text:
-                    break
-            else:
-                return text.split(self.dialect.delimiter) if text else []
+        if self._is_usual and len(line) <= _field_limit:
+            if (row := split_row(line, self.dialect.delimiter, self.dialect.quotechar)) is not None:
+                return row
         return self._parsed(line)
 
     def _next_line(self):
@@ -229,8 +242,12 @@ class writer:
         self.dialect = _chosen(dialect, fmtparams)
         self._special = self.dialect.delimiter + "\r\n" + self.dialect.lineterminator
         self._special += (self.dialect.escapechar or "") + (self.dialect.quotechar or "")
+        self._is_usual = _is_usual(self.dialect, (QUOTE_MINIMAL,))
 
     def writerow(self, row, /):
+        dialect = self.dialect
+        if self._is_usual and (line := join_row(row, dialect.delimiter, dialect.quotechar, dialect.lineterminator)):
+            return self._write(line)
         if not hasattr(row, "__iter__") and not hasattr(row, "__getitem__"):
             raise Error(f"iterable expected, not {type(row).__name__}")
         fields = [self._field(value) for value in row]
@@ -316,8 +333,9 @@ class DictReader:
         result = dict(zip(names, row))
         if len(row) > len(names):
             result[self.restkey] = row[len(names):]
-        for name in names[len(row):]:
-            result[name] = self.restval
+        elif len(row) < len(names):
+            for name in names[len(row):]:
+                result[name] = self.restval
         return result
 
 

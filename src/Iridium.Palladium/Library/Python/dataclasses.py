@@ -1,7 +1,7 @@
 from copy import deepcopy
 from _operator import attrgetter
 
-from _records import assign, bind
+from _records import assign, bind, field_values, fields_equal, fields_less, fields_repr, initializer, replace_fields
 from _sys import caller
 from _types import GenericAlias, MappingProxyType
 from keyword import iskeyword
@@ -97,10 +97,10 @@ def dataclass(cls=None, /, *, init=True, repr=True, eq=True, order=False, unsafe
             init=init, repr=repr, eq=eq, order=order, unsafe_hash=unsafe_hash, frozen=frozen, match_args=match_args,
             kw_only=kw_only, slots=slots, weakref_slot=weakref_slot)
         if init:
-            _set_init(cls, taken, fields.values(), frozen, slots)
+            _set_init(cls, taken, fields, frozen, slots)
         if repr and "__repr__" not in own:
             _set(cls, _make_repr([item.name for item in made if item.repr]), "__repr__")
-        compared = [item.name for item in made if item.compare]
+        compared = tuple([item.name for item in made if item.compare])
         has_hash = own.get("__hash__", MISSING) is not MISSING and not (own["__hash__"] is None and "__eq__" in own)
         if eq and "__eq__" not in own:
             _set(cls, _make_eq(compared), "__eq__")
@@ -192,7 +192,8 @@ def _set(cls, function, name):
     setattr(cls, name, function)
 
 
-def _set_init(cls, taken, fields, frozen, slots):
+def _set_init(cls, taken, by_field_name, frozen, slots):
+    fields = by_field_name.values()
     positional = [item for item in taken if not item.kw_only]
     last = None
     for item in positional:
@@ -218,8 +219,11 @@ def _set_init(cls, taken, fields, frozen, slots):
     count = len(names) if not by_name else -1
     stored = tuple([item.name for item in fields if item.name in (*order, *made) and item.name not in variables])
     is_plain = stored == order                 # every parameter becomes an attribute, and nothing else does
+    finish = _post_init if prepares else None
+    shortcut = initializer(order, len(names), defaults, factories, frozen, finish, by_field_name) if is_plain else None
 
     def __init__(self, /, *args, **kwargs):
+        shortcut                               # the VM tries this native code first; see CallShortcut
         if kwargs or len(args) != count:
             args = bind(function, names, defaults, args, kwargs, by_name)
         if factories:
@@ -242,10 +246,17 @@ def _set_init(cls, taken, fields, frozen, slots):
         _set(cls, __init__, "__init__")
 
 
+def _post_init(self):
+    self.__post_init__()
+
+
 def _make_repr(names):
+    names = tuple(names)
     shown = set()
 
     def __repr__(self):
+        if text := fields_repr(self, names):
+            return text
         if id(self) in shown:
             return "..."
         shown.add(id(self))
@@ -259,7 +270,9 @@ def _make_repr(names):
 
 def _values(names):
     """Returns a function that reads these attributes into a tuple."""
-    return attrgetter(*names)._tuple if names else lambda self: ()
+    names = tuple(names)
+    general = attrgetter(*names)._tuple if names else lambda self: ()
+    return lambda self: field_values(self, names) or general(self)
 
 
 def _make_hash(names):
@@ -274,6 +287,8 @@ def _make_eq(names):
     def __eq__(self, other):
         if self is other:
             return True
+        if (equal := fields_equal(self, other, names)) is not None:
+            return equal
         if type(other) is not type(self):
             return NotImplemented
         # Field by field: comparing tuples would treat a NaN as equal to itself.
@@ -295,6 +310,8 @@ def _set_order(cls, names):
     values = _values(names)
 
     def __lt__(self, other):
+        if (is_less := fields_less(self, other, names)) is not None:
+            return is_less
         return values(self) < values(other) if type(other) is type(self) else NotImplemented
 
     def __le__(self, other):
@@ -366,30 +383,32 @@ def _is_instance(obj):
 def asdict(obj, *, dict_factory=dict):
     if not _is_instance(obj):
         raise TypeError("asdict() should be called on dataclass instances")
-    return _plain(obj, lambda value, inner: dict_factory(
-        [(item.name, inner(getattr(value, item.name))) for item in fields(value)]))
+    return _plain(obj, dict_factory, True)
 
 
 def astuple(obj, *, tuple_factory=tuple):
     if not _is_instance(obj):
         raise TypeError("astuple() should be called on dataclass instances")
-    return _plain(obj, lambda value, inner: tuple_factory(
-        [inner(getattr(value, item.name)) for item in fields(value)]))
+    return _plain(obj, tuple_factory, False)
 
 
-def _plain(value, convert):
-    """Returns a copy in which `convert` has replaced every dataclass."""
+def _plain(value, factory, has_names):
+    """Returns a copy in which `factory` has replaced every dataclass."""
     kind = type(value)
-    if kind in (str, int, float, bool, type(None)):
+    if kind is str or kind is int or kind is float or kind is bool or value is None:
         return value
-    if hasattr(kind, "__dataclass_fields__"):
-        return convert(value, lambda item: _plain(item, convert))
+    if kind is list:
+        return [_plain(item, factory, has_names) for item in value]
+    if (found := getattr(kind, "__dataclass_fields__", None)) is not None:
+        items = {item.name: _plain(getattr(value, item.name), factory, has_names)
+                 for item in found.values() if item._field_type == "_FIELD"}
+        return items if has_names and factory is dict else factory(list(items.items() if has_names else items.values()))
     if isinstance(value, tuple) and hasattr(value, "_fields"):
-        return kind(*[_plain(item, convert) for item in value])
+        return kind(*[_plain(item, factory, has_names) for item in value])
     if isinstance(value, (list, tuple)):
-        return kind([_plain(item, convert) for item in value])
+        return kind([_plain(item, factory, has_names) for item in value])
     if isinstance(value, dict):
-        pairs = [(_plain(key, convert), _plain(item, convert)) for key, item in value.items()]
+        pairs = [(_plain(key, factory, has_names), _plain(item, factory, has_names)) for key, item in value.items()]
         return kind(value.default_factory, pairs) if hasattr(value, "default_factory") else kind(pairs)
     return deepcopy(value)
 
@@ -409,6 +428,8 @@ def _replaced(self, /, **changes):
 
 
 def replace(obj, /, **changes):
+    if (replaced := replace_fields(obj, changes)) is not None:
+        return replaced
     if not _is_instance(obj):
         raise TypeError("replace() should be called on dataclass instances")
     return _replaced(obj, **changes)

@@ -1,4 +1,5 @@
 from _annotations import evaluate
+from _caching import cache_lookup
 from _sys import module
 from _types import GenericAlias, MappingProxyType, UnionType
 
@@ -58,8 +59,11 @@ class partial:
         self.keywords = keywords
 
     def __call__(self, /, *args, **keywords):
-        keywords = {**self.keywords, **keywords} if keywords else self.keywords
-        return self.func(*self.args, *args, **keywords)
+        if self.args:
+            args = self.args + args
+        if keywords:
+            return self.func(*args, **self.keywords | keywords)
+        return self.func(*args, **self.keywords)
 
     def __repr__(self):
         parts = [repr(self.func), *map(repr, self.args)]
@@ -131,27 +135,10 @@ def cache(user_function, /):
 def _cached(function, maxsize, typed):
     """The least recently used result comes first in `results`."""
     results = {}
-    find = results.get
-    hits = misses = 0
+    counts = [0, 0]                            # hits and misses
     limited = maxsize is not None
 
-    def wrapper(*args, **kwargs):
-        nonlocal hits, misses
-        key = args
-        if kwargs or typed:
-            key = (_nothing, args, *kwargs.items())
-            if typed:
-                key += tuple([type(value) for value in (*args, *kwargs.values())])
-        elif len(args) == 1 and type(args[0]) is int:
-            key = args[0]                      # so that f(1) is cached separately from f(1.0) and f(True)
-        result = find(key, _nothing)
-        if result is not _nothing:
-            hits += 1
-            if limited:
-                results[key] = results.pop(key)
-            return result
-        misses += 1
-        result = function(*args, **kwargs)
+    def store(key, result):
         if limited:
             if maxsize < 1:
                 return result
@@ -160,13 +147,36 @@ def _cached(function, maxsize, typed):
         results[key] = result
         return result
 
+    def compute(key, args):
+        counts[1] += 1
+        return store(key, function(*args))
+
+    shortcut = None if typed else cache_lookup(results, counts, limited, compute)
+
+    def wrapper(*args, **kwargs):
+        shortcut                               # the VM tries this native code first; see CallShortcut
+        key = args
+        if kwargs or typed:
+            key = (_nothing, args, *kwargs.items())
+            if typed:
+                key += tuple([type(value) for value in (*args, *kwargs.values())])
+        elif len(args) == 1 and type(args[0]) is int:
+            key = args[0]                      # so that f(1) is cached separately from f(1.0) and f(True)
+        result = results.get(key, _nothing)
+        if result is _nothing:
+            counts[1] += 1
+            return store(key, function(*args, **kwargs))
+        counts[0] += 1
+        if limited:
+            results[key] = results.pop(key)
+        return result
+
     def cache_info():
-        return _CacheInfo((hits, misses, maxsize if maxsize is None else max(maxsize, 0), len(results)))
+        return _CacheInfo((*counts, maxsize if maxsize is None else max(maxsize, 0), len(results)))
 
     def cache_clear():
-        nonlocal hits, misses
         results.clear()
-        hits = misses = 0
+        counts[:] = 0, 0
 
     update_wrapper(wrapper, function)
     wrapper.cache_info = cache_info

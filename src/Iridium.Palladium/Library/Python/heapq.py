@@ -12,22 +12,26 @@ def nsmallest(n, iterable, key=None):
 
 
 def merge(*iterables, key=None, reverse=False):
-    """Keeps the head of each input in a heap. Ties go to the earlier input."""
+    """Keeps the head of each input in a list whose last entry comes next. Ties go to the earlier input."""
     heads = []
-    for iterable in iterables:
-        source = iter(iterable)
-        for item in source:
-            heads.append([item if key is None else key(item), item, source])
-            break
+    for order, iterable in enumerate(iterables):
+        _advance(heads, iter(iterable), order, key, reverse)
     while heads:
-        best = heads[0]
-        for head in heads:
-            if best[0] < head[0] if reverse else head[0] < best[0]:
-                best = head
-        yield best[1]
-        for item in best[2]:
-            best[0] = item if key is None else key(item)
-            best[1] = item
-            break
-        else:
-            heads = [head for head in heads if head is not best]
+        _, order, item, source = heads.pop()
+        yield item
+        _advance(heads, source, order, key, reverse)
+
+
+def _advance(heads, source, order, key, reverse):
+    for item in source:
+        rank = item if key is None else key(item)
+        low, high = 0, len(heads)
+        while low < high:
+            middle = (low + high) // 2
+            other = heads[middle]
+            if order < other[1] if rank == other[0] else other[0] < rank if reverse else rank < other[0]:
+                low = middle + 1
+            else:
+                high = middle
+        heads.insert(low, (rank, order, item, source))
+        return

@@ -183,7 +183,7 @@ class StringIO(_InMemory, TextIOBase):
         return s.replace("\r\n", "\n").replace("\r", "\n") if self._universal else s
 
     def _line_end(self, content, start):
-        end = super()._line_end(content, start)
+        end = _InMemory._line_end(self, content, start)
         if self._splits_at_return and 0 <= (found := content.find("\r", start, end)) < end - 1:
             return found + 1 + (content[found + 1] == "\n")
         return end

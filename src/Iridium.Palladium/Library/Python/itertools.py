@@ -1,6 +1,7 @@
 # Errors that CPython raises immediately are raised immediately here too: a function validates, and a nested generator
 # does the work. None uses `yield from` on its input, because that would close the program's generator when a loop over
 # this one exits. Generators whose names begin with "lasting_" survive an exception, as CPython's iterators do.
+from _itertools import chain_containers, pair_container, slice_container
 from _itertools import combinations, combinations_with_replacement, permutations, product
 
 
@@ -71,7 +72,7 @@ def cycle(iterable, /):
 
 
 def chain(*iterables):
-    return _chained(iterables)
+    return chain_containers(iterables) or _chained(iterables)
 
 
 def _chained(iterable, /):
@@ -178,7 +179,7 @@ def pairwise(iterable, /):
             for right in items:
                 yield left, right
                 left = right
-    return pairs(iter(iterable))
+    return pair_container(iterable) or pairs(iter(iterable))
 
 
 def _edge(value, name):
@@ -189,7 +190,18 @@ def _edge(value, name):
     return value
 
 
+def _first(source, count):
+    if count:
+        for item in source:
+            yield item
+            count -= 1
+            if not count:
+                return
+
+
 def islice(iterable, *args):
+    if len(args) == 1 and type(stop := args[0]) is int and 0 <= stop < 0x7FFF_FFFF_FFFF_FFFF:
+        return slice_container(iterable, 0, stop) or _first(iter(iterable), stop)
     if not args or len(args) > 3:
         raise TypeError("islice expected at " + (f"most 4 arguments, got {len(args) + 1}" if args else
                                                  "least 2 arguments, got 1"))
@@ -214,7 +226,7 @@ def islice(iterable, *args):
             position += 1
             if position == stop:
                 return
-    return items(iter(iterable), 0, start)
+    return step == 1 and slice_container(iterable, start, stop) or items(iter(iterable), 0, start)
 
 
 def zip_longest(*iterables, fillvalue=None):

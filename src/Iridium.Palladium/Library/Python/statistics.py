@@ -55,6 +55,11 @@ def _listed(data, name, least=1):
 
 def mean(data):
     values = _listed(data, "mean")
+    for value in values:
+        if type(value) is not int:
+            break
+    else:
+        return _made(int, sum(values), len(values))
     try:
         total, common = _sum([_ratio(value) for value in values])
     except (OverflowError, ValueError):        # an infinity or NaN, which dominates the result

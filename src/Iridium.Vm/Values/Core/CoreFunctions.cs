@@ -127,7 +127,7 @@ internal static class CoreFunctions
     private static Value Hash(ref NativeCall call)
     {
         if (PlainData.TryHash(call.Meter, call[0], call.Meter.Seed, out long hash)) return hash;
-        return call[0].Object is { Class.Hashing: Hashing.UserDefined }
+        return call[0].Object is { Class.Hashing: Hashing.UserDefined or Hashing.ByName }
             ? call.Defer("hash_by_program", call.Machine.FindMember(call[0], "__hash__"), call[0])
             : call.Defer("hash_items", call[0]);
     }

@@ -98,7 +98,7 @@ internal static class ObjectMembers
 
     private static Value Hash(ref NativeCall call)
     {
-        if (call[0].Object is { Class.Hashing: not Hashing.UserDefined } item && item is not InstanceObject)
+        if (call[0].Object is { Class.Hashing: not (Hashing.UserDefined or Hashing.ByName) } item && item is not InstanceObject)
             return PlainData.TryHash(call.Meter, call[0], call.Meter.Seed, out long hash) ? hash
                 : call.Raise(ErrorKind.TypeError, $"unhashable type: '{item.Class.FullName}'");
         if (call[0].Ref is LibraryObject own && own.TryHash(call.Meter, call.Meter.Seed, out long content)) return content;

@@ -137,7 +137,11 @@ public sealed unsafe partial class ValueMachine
         body.Prepare();
         EnsureStack(window + Math.Max(body.Registers, count));
         ref Value first = ref Stack[window];
-        if (!FastPaths.TryBind(ref first, function, count, names) && !Bind(function, window, count, names)) return false;
+        if (!FastPaths.TryBind(ref first, function, count, names))
+        {
+            if (ShortcutOf(function) is { } shortcut && TryShortcut(shortcut, kind, window, count, names) is { } isDone) return isDone;
+            if (!Bind(function, window, count, names)) return false;
+        }
         if (body.CellsFuel != 0) Meter.Work(body.CellsFuel);
         FastPaths.FillFrame(ref first, function);
         return body.MakesGenerator ? MakeGenerator(kind, body, window) : Push(kind, window, body.Registers) && Begin(body);

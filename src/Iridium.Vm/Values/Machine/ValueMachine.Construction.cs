@@ -110,6 +110,9 @@ public sealed unsafe partial class ValueMachine
             default:
                 // __new__ and __init__ get the same arguments.
                 PutFirst(type, window, count);
+                if (FindMember(type, "__new__").Ref is CallShortcut shortcut && !FindOverride(type, "__init__").IsBound
+                    && TryShortcut(shortcut, kind, window, count + 1, names) is { } isDone)
+                    return isDone;
                 return Invoke(kind, PreludeFunction("construct"), window, count + 1, names);
         }
         if (initializer is null) return Finish(kind, instance);

@@ -92,7 +92,8 @@ internal sealed class ClassObject : HeapObject
 
     internal Func<LibraryObject>? Create { get; }
 
-    internal Hashing Hashing => Has(ClassTraits.Unhashable) ? Hashing.Unhashable : Has(ClassTraits.Hash) ? Hashing.UserDefined : Hashing.Plain;
+    internal Hashing Hashing => Has(ClassTraits.Unhashable) ? Hashing.Unhashable
+        : !Has(ClassTraits.Hash) ? Hashing.Plain : Has(ClassTraits.HashByName) ? Hashing.ByName : Hashing.UserDefined;
 
     /// <summary>The members of a built-in type, including inherited ones, once they have been looked up.</summary>
     internal LibraryIndex.TypeMembers? BuiltInMembers;
@@ -169,7 +170,10 @@ internal sealed class ClassObject : HeapObject
         return member;
     }
 
-    internal void InvalidateLookups() => _found = null;
+    /// <summary>What the library has derived from lookups in this class. It is dropped together with the cached lookups.</summary>
+    internal object? LibraryCache;
+
+    internal void InvalidateLookups() => (_found, LibraryCache) = (null, null);
 
     /// <summary>
     /// Fuel for looking up a name, or 0 if the lookup is quick even when every cache misses. What a program pays must not depend on
@@ -262,7 +266,7 @@ internal sealed class ClassObject : HeapObject
     {
         // Covers the lookups that refill the caches.
         meter.Work(Mro.Length / 16 * 64);
-        (_traits, _found, Instantiation, Initializer) = (default, null, default, null);
+        (_traits, _found, Instantiation, Initializer, LibraryCache) = (default, null, default, null, null);
         IsConcrete = false;
     }
 
@@ -294,6 +298,8 @@ internal sealed class ClassObject : HeapObject
         foreach ((string name, ClassTraits trait) in IsBuiltIn ? [] : TraitsByMember)
             if (Array.Exists(Mro, one => one.Attributes?.Contains(name) == true) && (trait is ClassTraits.Truth or ClassTraits.Length || FindUserMember(name).IsBound))
                 traits |= trait;
+        if (hash.Ref is FunctionObject { Code.QualifiedName: "Enum.__hash__" } function && function.Body.Program.Modules[function.Code.Module].IsLibrary)
+            traits |= ClassTraits.HashByName;
         return _traits = traits;
     }
 }

@@ -200,6 +200,15 @@ internal abstract class HashTable : HeapObject
         meter.Work((span - (_used - Start)) / 64);
     }
 
+    /// <summary>Makes the entry at an index the last one.</summary>
+    public void MoveToEnd(Meter meter, int index)
+    {
+        if (index == _used - 1) return;
+        Entry entry = _entries[index];
+        RemoveAt(meter, index);
+        AddFolded(meter, entry.Key, entry.Hash, entry.Item);
+    }
+
     public void Clear()
     {
         _entries = [];

@@ -9,6 +9,9 @@ internal static class CollectionsModule
     {
         { "deque", DequeObject.Type },
         { "count_items", "counts, items, /", CountItems },
+        { "most_common", "counts, limit, /", MostCommon },
+        { "move_to_end", "table, key, /", MoveToEnd },
+        { "copy_plain", "value, default, /", PlainCopy.Copy },
     })
     {
         Types = new Dictionary<ClassObject, MemberTable>
@@ -17,6 +20,37 @@ internal static class CollectionsModule
             [DequeIterator.Type] = new() { { "__iter__", "self, /", static (ref call) => call[0] } },
         },
     };
+
+    /// <summary>Returns the pairs with the highest counts, ties in insertion order; None unless all counts are small integers.</summary>
+    private static Value MostCommon(ref NativeCall call)
+    {
+        const int maxEntries = 100_000;
+        var counts = call.Object<DictObject>(0);
+        if (counts.End > maxEntries || !call[1].IsNone && !call[1].IsInteger) return Value.None;
+        call.Work(counts.End * (1L + System.Numerics.BitOperations.Log2((uint)counts.End)) / 4);
+        long[] order = call.Meter.Scratch<long>(counts.Count);
+        for (int index = 0, used = 0; index < counts.End; index++)
+        {
+            if (!counts.IsAt(index)) continue;
+            if (counts.ItemAt(index) is not { IsInteger: true, Bits: > int.MinValue and <= int.MaxValue } count) return Value.None;
+            order[used++] = -count.Bits << 32 | (uint)index;
+        }
+        Array.Sort(order);
+        int length = call[1].IsNone ? order.Length : (int)Math.Clamp(call[1].Bits, 0, order.Length);
+        call.Meter.Reserve(length * TupleObject.BytesFor(2));
+        var pairs = new ListObject(call.Meter, length);
+        foreach (long entry in order.AsSpan(0, length)) pairs.Add(call.Meter, new TupleObject(counts.KeyAt((int)entry), counts.ItemAt((int)entry)));
+        return pairs;
+    }
+
+    /// <returns>False, with no change, if the key is missing or needs user code.</returns>
+    private static Value MoveToEnd(ref NativeCall call)
+    {
+        var table = call.Object<DictObject>(0);
+        if (!table.TryFind(call.Meter, call[1], out int index) || index < 0) return false;
+        table.MoveToEnd(call.Meter, index);
+        return true;
+    }
 
     /// <summary>Increments a dict's count for each item.</summary>
     /// <returns>The remaining items, as soon as one needs user code.</returns>

@@ -9,7 +9,12 @@ internal static class IteratorsModule
 
     private static NativeModule MakeModule()
     {
-        var members = new MemberTable();
+        var members = new MemberTable
+        {
+            { "chain_containers", "containers, /", ChainIterator.Create },
+            { "slice_container", "container, start, stop, /", SliceIterator.Create },
+            { "pair_container", "container, /", PairwiseIterator.Create },
+        };
         var types = new Dictionary<ClassObject, MemberTable>();
         foreach (Choice choice in Enum.GetValues<Choice>())
         {

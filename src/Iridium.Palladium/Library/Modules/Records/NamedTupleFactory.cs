@@ -3,7 +3,7 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Records;
 
 /// <summary>The <c>__new__</c> of a named tuple: it takes the fields by position or name.</summary>
-internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictObject? defaults) : LibraryObject(Type)
+internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictObject? defaults) : CallShortcut(Type)
 {
     private string? _name = name;
     private TupleObject? _fields = fields;
@@ -27,6 +27,20 @@ internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictO
         fields.Visit(ref _name);
         fields.Visit(ref _fields);
         fields.Visit(ref _defaults);
+    }
+
+    public override Value TryCall(ValueMachine machine, ReadOnlySpan<Value> arguments, ReadOnlySpan<Value> keywords)
+    {
+        ReadOnlySpan<Value> fields = _fields!.Items;
+        if (arguments[0].Ref is not ClassObject type || fields.Length > FieldSlots.MaxFields || type.WorkToFind("") > 0 || !type.IsSubclassOf(Classes.Tuple))
+            return default;
+        machine.Meter.Work(1 + keywords.Length + (arguments.Length - 1 == fields.Length && keywords.IsEmpty ? 0 : ArgumentBinder.WorkFor(fields)));
+        machine.Meter.Take(TupleObject.BytesFor(fields.Length));
+        var values = new Value[fields.Length];
+        if (!FieldValues.TryBind(fields, fields.Length, arguments[1..], keywords, values)) return default;
+        for (int index = arguments.Length - 1 - keywords.Length; index < values.Length; index++)
+            if (!values[index].IsBound && !(values[index] = _defaults!.Get(fields[index].String!)).IsBound) return default;
+        return new TupleObject(values, type);
     }
 
     private static Value GetDefaults(ref NativeCall call)

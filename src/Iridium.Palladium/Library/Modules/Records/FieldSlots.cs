@@ -1,0 +1,103 @@
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Library.Modules.Records;
+
+/// <summary>Direct access to some fields of a dataclass's instances, where no user code intercepts them.</summary>
+/// <remarks>
+/// The class caches these objects until its members change. Nothing that a program can observe, including fuel, depends on that cache.
+/// </remarks>
+internal sealed class FieldSlots
+{
+    /// <summary>Classes with more fields, or longer names, take the general path. This bounds the cache, which is not metered.</summary>
+    public const int MaxFields = 32;
+
+    private const int MaxNameLength = 48;
+
+    /// <summary>A dataclass has up to four lists of fields: for initializing, comparing, hashing and showing.</summary>
+    private const int MaxCached = 4;
+
+    private readonly TupleObject _names;
+    private readonly bool _isPlain;
+    private readonly bool _isAllowed = true;
+    private readonly bool _hasSetter;
+
+    /// <summary>Defaults such as enum members. They become descriptors if their own class changes, so they are checked each time.</summary>
+    private readonly InstanceObject[] _objectDefaults;
+
+    private readonly int[] _slots;
+    private Shape? _shapeOfSlots;
+    private Shape? _newShape;
+    private FieldSlots? _next;
+
+    private FieldSlots(ValueMachine machine, ClassObject type, TupleObject names)
+    {
+        _names = names;
+        _slots = new int[names.Count];
+        _objectDefaults = [];
+        _isPlain = machine.FindMember(type, "__getattribute__").Ref is NativeFunction;
+        _hasSetter = machine.FindMember(type, "__setattr__").Ref is not NativeFunction;
+        foreach (Value name in names.Items)
+        {
+            object? member = machine.FindMember(type, name.String!).Ref;
+            _isPlain &= member is not (PropertyObject or TupleField);
+            _isAllowed &= type.Allows(name.String!);
+            if (member is InstanceObject instance) _objectDefaults = [.. _objectDefaults, instance];
+        }
+    }
+
+    /// <summary>Returns null if the fields need the general path. Charges for one pass over them.</summary>
+    public static FieldSlots? Of(ValueMachine machine, InstanceObject instance, TupleObject names)
+    {
+        ClassObject type = instance.Class;
+        if (type.IsBuiltIn || type.WorkToFind("") > 0 || names.Count > MaxFields) return null;
+        machine.Meter.Work(names.Count);
+        var found = type.LibraryCache as FieldSlots;
+        while (found is not null && found._names != names) found = found._next;
+        found ??= Create(machine, type, names);
+        if (found is not { _isPlain: true }) return null;
+        foreach (InstanceObject member in found._objectDefaults)
+            if (machine.FindMember(member.Class, "__set__").IsBound || machine.FindMember(member.Class, "__delete__").IsBound) return null;
+        return found;
+    }
+
+    /// <summary>Returns a field of an instance of the class, or an unbound value if the instance does not have it.</summary>
+    public Value Get(InstanceObject instance, int field)
+    {
+        if (instance.Shape != _shapeOfSlots)
+        {
+            if (instance.Shape.IsOpen) return instance.GetAttribute(_names[field].String!);
+            for (int index = 0; index < _slots.Length; index++) _slots[index] = instance.Shape.Find(_names[index].String!);
+            _shapeOfSlots = instance.Shape;
+        }
+        return _slots[field] >= 0 ? instance.Slots[_slots[field]] : default;
+    }
+
+    /// <param name="isRaw">Whether to bypass the class's <c>__setattr__</c>, as a frozen class does.</param>
+    public bool CanSet(bool isRaw) => _isAllowed && (isRaw || !_hasSetter);
+
+    /// <summary>Sets all fields. Check <see cref="CanSet"/> first.</summary>
+    public void Set(Meter meter, InstanceObject instance, ReadOnlySpan<Value> values)
+    {
+        bool isNew = instance.Shape == instance.Class.EmptyShape;
+        if (isNew && _newShape is not null && instance.Slots.Length >= values.Length)
+        {
+            for (int index = 0; index < values.Length; index++) instance.Slots[index] = values[index];
+            instance.Shape = _newShape;
+            return;
+        }
+        for (int index = 0; index < values.Length; index++) instance.SetAttribute(meter, _names[index].String!, values[index]);
+        if (isNew && instance.Shape.Count == values.Length) _newShape = instance.Shape;
+    }
+
+    private static FieldSlots? Create(ValueMachine machine, ClassObject type, TupleObject names)
+    {
+        foreach (Value name in names.Items)
+            if (name.String is not { Length: <= MaxNameLength }) return null;
+        var created = new FieldSlots(machine, type, names) { _next = type.LibraryCache as FieldSlots };
+        FieldSlots? last = created;
+        for (int count = 1; count < MaxCached; count++) last = last?._next;
+        last?._next = null;
+        type.LibraryCache = created;
+        return created;
+    }
+}
