@@ -1,5 +1,4 @@
 using System.Numerics;
-using System.Runtime.InteropServices;
 using System.Text.Json;
 using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Vm.Execution;
@@ -82,22 +81,23 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         {
             throw Abort(fault);
         }
-        Note(function, arguments, values);
+        Note(function, values);
         machine.Begin(callee, values);
     }
 
-    /// <summary>Logs a copy of the arguments, because the caller can change the .NET objects after the call.</summary>
-    private void Note(string function, ReadOnlySpan<object?> arguments, Value[] values)
+    /// <summary>The caller can change its objects after the call, so the undo log records the program's copies.</summary>
+    private void Note(string function, Value[] values)
     {
-        // A JSON object, such as the event for a rule, is already serialized.
-        if (arguments is [JsonElement { ValueKind: JsonValueKind.Object } json])
-        {
-            JsonElement kept = json.Clone();
-            _undo?.Add(copy => copy.Begin(function, [kept]), JsonMarshal.GetRawUtf8Value(json).Length);
-        }
-        else if (DataWriter.TryToBytes(new TupleObject(values)) is { } data)
-            _undo?.Add(copy => copy.BeginAgain(function, data), data.Length);
-        else _undo?.Close();
+        if (_undo is null || _undo.TryAddCall(function, values)) return;
+        if (DataWriter.TryToBytes(new TupleObject(values)) is { } data) _undo.Add(copy => copy.BeginAgain(function, data), data.Length);
+        else _undo.Close();
+    }
+
+    /// <summary>Repeats a call that an undo log has recorded on its tape.</summary>
+    public void BeginAgain(string function, ArgumentTape tape, int position)
+    {
+        Values.Meter.BeginInstruction();
+        machine.Begin(Values.FindVariable(function), tape.Read(Values.Meter, position));
     }
 
     private void BeginAgain(string function, byte[] data) =>

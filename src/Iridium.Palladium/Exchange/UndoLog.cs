@@ -1,4 +1,5 @@
 using Iridium.Vm.Execution;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Exchange;
 
@@ -16,6 +17,9 @@ internal sealed class UndoLog(Machine machine, long callFuel)
     /// <summary>How many bytes the steps can exceed the snapshot's size by.</summary>
     private const int SpareBytes = 16 << 10;
 
+    /// <summary>The same for a program that is called with .NET objects: there are few of those, and each is called far more often.</summary>
+    private const int SpareBytesWithTape = 256 << 10;
+
     /// <summary>The fuel per byte after which a new snapshot is cheaper than replaying.</summary>
     private const int FuelPerByte = 50;
 
@@ -30,6 +34,7 @@ internal sealed class UndoLog(Machine machine, long callFuel)
     /// </summary>
     private readonly List<byte> _arguments = [];
 
+    private ArgumentTape? _tape;
     private byte[]? _snapshot;
     private int _stepsBeforeCall;
     private long _fuelEnd;
@@ -46,7 +51,7 @@ internal sealed class UndoLog(Machine machine, long callFuel)
         if (!IsOpen || machine.FuelUsed > _fuelEnd)
         {
             Reset(Snapshot.Take(machine));
-            _bytesLeft = _snapshot!.Length + SpareBytes;
+            _bytesLeft = _snapshot!.Length + (_tape is null ? SpareBytes : SpareBytesWithTape);
             _fuelEnd = machine.FuelUsed + Math.Min(FuelPerByte * _bytesLeft, Math.Min(callFuel / 2, MaxFuel));
         }
         _stepsBeforeCall = _steps.Count;
@@ -70,6 +75,16 @@ internal sealed class UndoLog(Machine machine, long callFuel)
         _arguments.AddRange(arguments);
     }
 
+    /// <summary>Records a call whose arguments were copied from .NET objects.</summary>
+    /// <returns>False, with no change, if the arguments must be serialized.</returns>
+    public bool TryAddCall(string function, ReadOnlySpan<Value> arguments)
+    {
+        ArgumentTape tape = _tape ??= new ArgumentTape();
+        int position = tape.Length, bytes = tape.TryAppend(arguments);
+        if (bytes >= 0) Add(copy => copy.BeginAgain(function, tape, position), bytes);
+        return bytes >= 0;
+    }
+
     /// <summary>Stops recording after an input that cannot be replayed.</summary>
     public void Close() => _bytesLeft = -1;
 
@@ -78,6 +93,7 @@ internal sealed class UndoLog(Machine machine, long callFuel)
     {
         _steps.Clear();
         _arguments.Clear();
+        _tape?.Clear();
         (_snapshot, _stepsBeforeCall) = (snapshot, 0);
         Close();
     }

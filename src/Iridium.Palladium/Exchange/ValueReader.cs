@@ -29,6 +29,9 @@ internal sealed class ValueReader
     private readonly JsonSerializerOptions _options;
     private readonly ConcurrentDictionary<Type, Member[]?> _members = new();
 
+    /// <summary>The types that have turned out to be plain records or lists, so that later objects skip the tests for all other kinds.</summary>
+    private readonly ConcurrentDictionary<Type, Member[]?> _recordsAndLists = new();
+
     public ValueReader(JsonSerializerOptions options) => _options = options;
 
     /// <summary>The classes whose methods programs can call.</summary>
@@ -52,6 +55,16 @@ internal sealed class ValueReader
             case int number: return (long)number;
             case long number: return number;
             case double number: return number;
+        }
+        if (depth < MaxDepth && _recordsAndLists.TryGetValue(item.GetType(), out Member[]? members))
+            return members is null ? ReadList(meter, (IEnumerable)item, depth + 1) : ReadMembers(meter, item, members, depth + 1);
+        return ReadOther(meter, item, depth);
+    }
+
+    private Value ReadOther(Meter meter, object item, int depth)
+    {
+        switch (item)
+        {
             case float number: return (double)number;
             case decimal number: return NewDecimal(meter, number);
             case ulong or UInt128 or Int128 or BigInteger: return Value.Of(BigInteger.Parse(item.ToString()!, CultureInfo.InvariantCulture));
@@ -78,15 +91,14 @@ internal sealed class ValueReader
             DictObject fields = ReadMembers(meter, item, MembersOf(offered.Type) ?? [], depth + 1);
             return new Library.Modules.Programs.HostObject(offered.Name, offered.MethodNames, fields) { Original = item };
         }
-        return item switch
-        {
-            IDictionary table => ReadTable(meter, table, depth + 1),
-            ITuple tuple => ReadTuple(meter, tuple, depth + 1),
-            _ when MembersOf(item.GetType()) is { } members => ReadMembers(meter, item, members, depth + 1),
-            IEnumerable items => ReadItems(meter, items, depth + 1),
-            // Let the type's JSON converter decide.
-            _ => Read(meter, JsonSerializer.SerializeToElement(item, item.GetType(), _options), depth + 1),
-        };
+        if (item is IDictionary table) return ReadTable(meter, table, depth + 1);
+        if (item is ITuple tuple) return ReadTuple(meter, tuple, depth + 1);
+        Member[]? members = MembersOf(item.GetType());
+        // Let the type's JSON converter decide.
+        if (members is null && item is not IEnumerable) return Read(meter, JsonSerializer.SerializeToElement(item, item.GetType(), _options), depth + 1);
+        if (members is null && IsSet(item.GetType())) return ReadSet(meter, (IEnumerable)item, depth + 1);
+        _recordsAndLists[item.GetType()] = members;
+        return Read(meter, item, depth);
     }
 
     private Value Read(Meter meter, JsonElement json, int depth, DictObject? before = null)
@@ -114,6 +126,7 @@ internal sealed class ValueReader
     private DictObject ReadObject(Meter meter, JsonElement json, int depth, DictObject? before)
     {
         var record = new DictObject(meter, Classes.Record);
+        record.Reserve(meter, json.GetPropertyCount());
         foreach (JsonProperty member in json.EnumerateObject())
         {
             Value item = Read(meter, member.Value, depth + 1);
@@ -130,7 +143,8 @@ internal sealed class ValueReader
     private DictObject ReadTable(Meter meter, IDictionary table, int depth)
     {
         var record = new DictObject(meter, Classes.Record);
-        foreach (DictionaryEntry entry in table)
+        record.Reserve(meter, table.Count);
+        for (IDictionaryEnumerator entry = table.GetEnumerator(); entry.MoveNext();)
         {
             if (!record.TrySet(meter, Read(meter, entry.Key, depth), Read(meter, entry.Value, depth)))
                 throw new ArgumentException($"{entry.Key.GetType().Name} cannot be a key.");
@@ -149,21 +163,28 @@ internal sealed class ValueReader
     private DictObject ReadMembers(Meter meter, object item, Member[] members, int depth)
     {
         var record = new DictObject(meter, Classes.Record);
+        record.Reserve(meter, members.Length);
         foreach (Member member in members)
         {
             object? value = member.Get(item);
-            if (member.IsWritten?.Invoke(item, value) != false) record.Set(meter, member.Name, Read(meter, value, depth));
+            // The serializer has checked that the names differ.
+            if (member.IsWritten?.Invoke(item, value) != false)
+                record.Add(meter, member.Name, PlainData.HashString(member.Name, meter.Seed), Read(meter, value, depth));
         }
         return record;
     }
 
-    private HeapObject ReadItems(Meter meter, IEnumerable items, int depth)
+    private ListObject ReadList(Meter meter, IEnumerable items, int depth)
     {
         var list = new ListObject(meter, items is ICollection { Count: var count } ? count : 0);
         foreach (object? item in items) list.Add(meter, Read(meter, item, depth));
-        if (!IsSet(items.GetType())) return list;
+        return list;
+    }
+
+    private SetObject ReadSet(Meter meter, IEnumerable items, int depth)
+    {
         var set = new SetObject(meter);
-        foreach (Value item in list.Items)
+        foreach (Value item in ReadList(meter, items, depth).Items)
             if (!set.TryAdd(meter, item)) throw new ArgumentException($"An item of {items.GetType().Name} cannot be in a set.");
         return set;
     }

@@ -35,6 +35,11 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true, MaxDepth = 2 * MaxDepth,
     };
 
+    [ThreadStatic]
+    private static (ArrayBufferWriter<byte> Buffer, Utf8JsonWriter Json)? _spare;
+
+    private JsonSerializerOptions? _seededOptions;
+
     private readonly record struct Walk(int Depth, StrongBox<long> BytesLeft)
     {
         public Walk Deeper => this with { Depth = Depth + 1 };
@@ -80,14 +85,33 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             if (value.IsNone && (!type.IsValueType || Nullable.GetUnderlyingType(type) is not null)) return null;
             if (type == typeof(DateTime) && value.Ref is DateTimeObject { Offset: not null } moment)
                 return new DateTime(moment.Utc * TimeSpan.TicksPerMicrosecond, DateTimeKind.Utc);
-            var buffer = new ArrayBufferWriter<byte>(256);
-            using (var json = new Utf8JsonWriter(buffer, PlainOptions)) WriteJson(json, value, new Walk(0, new StrongBox<long>(MaxBytes)));
-            return JsonSerializer.Deserialize(buffer.WrittenSpan, type, SeededComparer.AddTo(options))!;
+            return ConvertThroughJson(value, type);
         }
         catch (JsonException wrong)
         {
             string where = wrong.Path is null or "$" ? "" : $" (at {wrong.Path[1..].TrimStart('.')})";
             throw new InvalidCastException($"{Describe(value)}{where} cannot be converted to {Name(type)}.", wrong);
+        }
+    }
+
+    private object? ConvertThroughJson(Value value, Type type)
+    {
+        const int maxSpareBytes = 16 << 10;
+        // Taken while in use, because a converter might call another program.
+        (ArrayBufferWriter<byte> buffer, Utf8JsonWriter json) = _spare ?? NewBuffer();
+        _spare = null;
+        WriteJson(json, value, new Walk(0, new StrongBox<long>(MaxBytes)));
+        json.Flush();
+        object? result = JsonSerializer.Deserialize(buffer.WrittenSpan, type, _seededOptions ??= SeededComparer.AddTo(options));
+        buffer.ResetWrittenCount();
+        json.Reset();
+        if (buffer.Capacity <= maxSpareBytes) _spare = (buffer, json);
+        return result;
+
+        static (ArrayBufferWriter<byte>, Utf8JsonWriter) NewBuffer()
+        {
+            var buffer = new ArrayBufferWriter<byte>(256);
+            return (buffer, new Utf8JsonWriter(buffer, PlainOptions));
         }
     }
 
@@ -214,6 +238,11 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     private static void WriteString(Utf8JsonWriter json, ReadOnlySpan<char> text)
     {
         const int segment = 1 << 14;
+        if (text.Length <= segment)
+        {
+            json.WriteStringValue(text);
+            return;
+        }
         for (; text.Length > segment; text = text[segment..]) json.WriteStringValueSegment(text[..segment], isFinalSegment: false);
         json.WriteStringValueSegment(text, isFinalSegment: true);
     }
