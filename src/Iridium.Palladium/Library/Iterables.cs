@@ -1,3 +1,4 @@
+using Iridium.Palladium.Library.Modules.Collections;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
@@ -34,6 +35,9 @@ internal static class Iterables
                 case TupleObject tuple:
                     items = tuple.Items;
                     return true;
+                case DequeObject deque:
+                    items = deque.ToArray(call.Meter);
+                    return true;
             }
         }
         if (call.Machine.TryCollect(source) is not { } collected) return false;
@@ -44,7 +48,7 @@ internal static class Iterables
     /// <summary>Gets an iterator that needs no user code, for native functions that take one item at a time.</summary>
     public static bool TryOpen(ref NativeCall call, Value source, out Value iterator)
     {
-        iterator = call.Machine.TryIterate(source);
+        iterator = source.Ref is DequeObject { Class.IsBuiltIn: true } deque ? new DequeIterator(deque, isReversed: false) : call.Machine.TryIterate(source);
         return iterator.Ref is IteratorObject or NativeIterator { IsPlain: true };
     }
 

@@ -8,12 +8,15 @@ namespace Iridium.Palladium.Library;
 internal static class PlainAttributes
 {
     /// <summary>
-    /// Returns an instance attribute, or an unbound value if it is missing or its class might intercept it.
+    /// Returns an instance attribute or a named tuple's field, or an unbound value if it is missing or its class might intercept it.
     /// </summary>
-    public static Value Find(ValueMachine machine, Value target, string name) =>
-        target.Ref is InstanceObject instance && !IsHidden(machine, instance.Class, name)
-            && machine.FindMember(instance.Class, "__getattribute__").Ref is not (FunctionObject or InstanceObject)
-            ? instance.GetAttribute(name) : default;
+    public static Value Find(ValueMachine machine, Value target, string name) => target.Object switch
+    {
+        { Class.OverridesClass: true } => default,
+        InstanceObject instance when !IsHidden(machine, instance.Class, name) => instance.GetAttribute(name),
+        TupleObject tuple when machine.FindMember(tuple.Class, name).Ref is TupleField field => field.Of(tuple),
+        _ => default,
+    };
 
     /// <summary>Whether an instance attribute can be set directly.</summary>
     /// <param name="machine">Looks up class members.</param>
@@ -26,6 +29,6 @@ internal static class PlainAttributes
 
     /// <summary>Whether a property or another descriptor takes precedence over the attribute.</summary>
     private static bool IsHidden(ValueMachine machine, ClassObject type, string name) =>
-        machine.FindMember(type, name) is var member && (member.Ref is PropertyObject || member.Ref is InstanceObject
-            && (machine.FindMember(member, "__set__").IsBound || machine.FindMember(member, "__delete__").IsBound));
+        machine.FindMember(type, name).Ref is var member
+        && (member is PropertyObject || member is InstanceObject descriptor && descriptor.Class.Has(ClassTraits.DataDescriptor));
 }

@@ -35,7 +35,11 @@ internal static partial class PlainData
             return true;
         }
         equal = false;
-        if (ComparesByProgram(left) || ComparesByProgram(right)) return false;
+        if (ComparesByProgram(left) || ComparesByProgram(right))
+        {
+            if (left.Ref is not InstanceObject first || right.Ref is not InstanceObject second || first.Class != second.Class) return false;
+            using (meter.Nest(depth + 1)) return first.Class.GeneratedMethods.Equal?.TryEqual(meter, first, second, out equal) == true;
+        }
         if (left.Ref is TupleObject tuple && right.Ref is TupleObject otherTuple) return TryEqualsAll(meter, tuple.Items, otherTuple.Items, depth, out equal);
         return TryEqualsContent(meter, Unwrap(left), Unwrap(right), out equal, depth);
     }

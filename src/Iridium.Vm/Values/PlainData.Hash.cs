@@ -113,6 +113,8 @@ internal static partial class PlainData
         {
             case Hashing.ByName when item is InstanceObject member && member.GetAttribute("_name_") is { Ref: string } name:
                 return TryHash(meter, name, meter.Seed, depth, out hash);
+            case Hashing.UserDefined when item is InstanceObject record && record.Class.GeneratedMethods.Hash is { } fields:
+                using (meter.Nest(depth + 1)) return fields.TryHash(meter, record, out hash);
             case Hashing.UserDefined or Hashing.ByName:
                 return false;
             case Hashing.Unhashable:
@@ -162,7 +164,8 @@ internal static partial class PlainData
         }
     }
 
-    private static bool TryHashAll(Meter meter, ReadOnlySpan<Value> items, int seed, int depth, out long hash)
+    /// <summary>Computes the hash that a tuple of the items has.</summary>
+    internal static bool TryHashAll(Meter meter, ReadOnlySpan<Value> items, int seed, int depth, out long hash)
     {
         CheckDepth(meter, depth, "while calculating a hash");
         meter.Work(items.Length);

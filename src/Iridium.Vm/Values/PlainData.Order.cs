@@ -73,8 +73,11 @@ internal static partial class PlainData
         Meter meter, Value left, Value right, string comparison, int depth, out bool holds)
     {
         holds = false;
-        return !HasUserOrdering(left) && !HasUserOrdering(right)
-            && TryOrderContent(meter, left, right, comparison, out holds, depth);
+        if (!HasUserOrdering(left) && !HasUserOrdering(right)) return TryOrderContent(meter, left, right, comparison, out holds, depth);
+        if (left.Ref is not InstanceObject first || right.Ref is not InstanceObject second || first.Class != second.Class) return false;
+        ComparedFields.Methods methods = first.Class.GeneratedMethods;
+        using (meter.Nest(depth + 1))
+            return (comparison == "<" ? methods.Less : comparison == ">" ? methods.Greater : null)?.TryOrder(meter, first, second, comparison, out holds) == true;
     }
 
     /// <summary>Orders as the built-in types do, ignoring user-defined methods of the two values themselves.</summary>

@@ -3,6 +3,7 @@ import bisect, copy, csv, enum, functools, heapq, io, itertools, math
 from collections import Counter, OrderedDict, namedtuple
 from dataclasses import asdict, astuple, dataclass, field, replace
 from decimal import Decimal
+from operator import attrgetter, itemgetter
 
 
 def show(*actions):
@@ -150,3 +151,28 @@ counts = Counter("abracadabra")
 print(counts.most_common(), counts.most_common(2), counts.most_common(-1), Counter(a=0.5, b=2 ** 40, c=-1).most_common(), Counter(a=-2, b=-1).most_common())
 ordered = OrderedDict.fromkeys("abc")
 show(lambda: ordered.move_to_end("a"), lambda: ordered.move_to_end("a"), lambda: ordered.move_to_end("z"), lambda: list(ordered))
+
+
+@dataclass(order=True, frozen=True)
+class Link:
+    rank: object
+    rest: object = None
+
+
+class Reversed(Link):
+    def __gt__(self, other):
+        return self.rank < other.rank
+
+
+def chain(length):
+    return functools.reduce(lambda rest, rank: Link(rank, rest), range(length), None)
+
+
+links = [Link(2), Link(1, Link(3)), Link(1, Link(2)), Link(1.5)]
+show(lambda: sorted(links), lambda: max(links), lambda: max([Reversed(1), Reversed(2)]), lambda: sorted([Link(1), Link("a")]), lambda: heapq.nsmallest(2, links),
+     lambda: {Link([])}, lambda: hash(Link(1, "a")) == hash((1, "a")), lambda: Link(math.nan) in [Link(math.nan)], lambda: Link(1) in [Reversed(1)],
+     lambda: len({chain(150), chain(150), chain(149)}), lambda: Point(1, 2)._replace(y=3), lambda: Point(1, 2)._replace(z=3),
+     lambda: sorted([Point(2, 1), Point(1, 2)], key=attrgetter("y", "x")), lambda: sorted([{"a": 2}, {"a": 1}, {}], key=itemgetter("a")),
+     lambda: list(map(int, ["1", 2.5, "x"])), lambda: list(map(str.upper, ["a", 1])), lambda: list(map(str, [1, None, 0.5, [1]])),
+     lambda: list(filter(None, (n for n in range(3)))), lambda: list(zip((n for n in "ab"), (n for n in "c"))), lambda: dict((n, n) for n in "ab"),
+     lambda: [3 ** 39, 3 ** 40, (-2) ** 63, (-7) ** 21, 0 ** 0, 2 ** 62], lambda: [0.01, 0.1 + 0.2, 999999999999.99, 1.005, 100.0, 0.07])

@@ -24,6 +24,7 @@ internal readonly record struct Digits(string Text, int Point)
     /// <summary>Returns the fewest digits that round-trip.</summary>
     public static Digits Shortest(double number)
     {
+        if (OfHundredths(Math.Abs(number)) is { } few) return few;
         Span<char> text = stackalloc char[32];
         Math.Abs(number).TryFormat(text, out int length, "R", CultureInfo.InvariantCulture);
         text = text[..length];
@@ -40,6 +41,20 @@ internal readonly record struct Digits(string Text, int Point)
         int zeros = text.IndexOfAnyExcept('0');
         if (zeros < 0) return new Digits("0", 1);
         return new Digits(text[zeros..].TrimEnd('0').ToString(), point - zeros + exponent);
+    }
+
+    /// <summary>
+    /// Most floats in business data have at most two decimal places. If such digits round-trip, they are the shortest ones, because no
+    /// two decimals of up to 15 digits have the same float.
+    /// </summary>
+    private static Digits? OfHundredths(double number)
+    {
+        if (number is not (>= 0.01 and < 1e12)) return null;
+        long hundredths = (long)(number * 100 + 0.5);
+        if (hundredths / 100.0 != number) return null;
+        Span<char> text = stackalloc char[16];
+        hundredths.TryFormat(text, out int length, default, CultureInfo.InvariantCulture);
+        return new Digits(text[..length].TrimEnd('0').ToString(), length - 2);
     }
 
     /// <summary>Rounds to a number of decimal places. Zeros beyond <see cref="MaxPlaces"/> are omitted.</summary>

@@ -15,6 +15,10 @@ internal struct TextBuffer(Meter meter)
     [ThreadStatic]
     private static char[]? _spare;
 
+    /// <summary>Formatting a number needs a second buffer while the first is open.</summary>
+    [ThreadStatic]
+    private static char[]? _secondSpare;
+
     private char[] _units = TakeSpare();
 
     public int Length { get; private set; }
@@ -91,7 +95,7 @@ internal struct TextBuffer(Meter meter)
 
     public void Release()
     {
-        if (_units.Length == First) _spare = _units;
+        if (_units.Length == First) (_spare, _secondSpare) = (_units, _spare);
         _units = [];
         Truncate(0);
     }
@@ -124,7 +128,7 @@ internal struct TextBuffer(Meter meter)
     private static char[] TakeSpare()
     {
         char[] units = _spare ?? new char[First];
-        _spare = null;
+        (_spare, _secondSpare) = (_secondSpare, null);
         return units;
     }
 

@@ -120,7 +120,7 @@ internal ref struct TextTemplate
             return true;
         }
         if (!int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out number))
-            return name.All(char.IsAsciiDigit) ? throw ProgramErrors.Value("Too many decimal digits in format string") : false;
+            return !name.AsSpan().ContainsAnyExceptInRange('0', '9') ? throw ProgramErrors.Value("Too many decimal digits in format string") : false;
         if (_next >= 0) throw ProgramErrors.Value("cannot switch from automatic field numbering to manual field specification");
         _next = -1;
         return true;

@@ -17,6 +17,7 @@ internal static class IterationFunctions
         { "sum", "iterable, /, start=0", Sum },
         { "_first_items", "source, count, /", static (ref call) => new FirstItemsIterator(call[0], call.Integer(1)) },
         { "_sort_by_keys", "items, keys, reverse, /", SortByKeys },
+        { "_keys_of", "key, items, /", KeysOf },
         { "_sort_part", "keys, source, target, width, start, reverse, /", StepwiseSort.SortPart },
         { "_permute", "items, places, /", StepwiseSort.Permute },
         { "_add_all", "total, items, /", AddAll },
@@ -86,6 +87,22 @@ internal static class IterationFunctions
             if (Sorting.TrySort(call.Meter, items, sorted.Items, isReversed)) return sorted;
         }
         return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("sorted_by_key", call[0], call[1], isReversed) : default;
+    }
+
+    /// <summary>For the prelude: applies a getter to each item. Returns None if the key is another function or needs user code.</summary>
+    private static Value KeysOf(ref NativeCall call)
+    {
+        // Python code takes over for long lists, because it can be interrupted.
+        const int maxItems = 200_000;
+        var items = call.Object<ListObject>(1);
+        if (call[0].Ref is not Modules.Operators.IPlainGetter getter || !Classes.Of(call[0]).IsBuiltIn || items.Count > maxItems) return Value.None;
+        var keys = new ListObject(call.Meter, items.Items);
+        foreach (ref Value item in keys.Items)
+        {
+            call.Work(1);
+            if (!(item = getter.TryGet(call.Machine, item)).IsBound) return Value.None;
+        }
+        return keys;
     }
 
     /// <summary>For the prelude: returns the items sorted by precomputed keys.</summary>

@@ -76,17 +76,13 @@ internal static class PatternFunctions
         {
             call.Work(2);
             if (parts[place].String is not { Length: < 64 } name || FieldValues.IndexOf(parts[..place], name) >= 0
-                || !(parts[place] = FindPart(call.Machine, call[0], name)).IsBound)
+                || !(parts[place] = PlainAttributes.Find(call.Machine, call[0], name)).IsBound)
                 return MatchClassInPrelude(ref call);
         }
         return Parts(call.Meter, parts[..total]);
     }
 
     private static Value MatchClassInPrelude(ref NativeCall call) => call.Defer("match_class", call[0], call[1], call[2], call[3]);
-
-    private static Value FindPart(ValueMachine machine, Value value, string name) =>
-        value.Ref is TupleObject tuple && machine.FindMember(tuple.Class, name).Ref is TupleField field
-            ? field.Of(tuple) : PlainAttributes.Find(machine, value, name);
 
     /// <summary>Whether the value is JSON-like, so that its type alone says whether it is a sequence, a mapping or neither.</summary>
     private static bool IsPlain(Value value) =>

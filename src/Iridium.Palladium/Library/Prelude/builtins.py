@@ -312,6 +312,10 @@ def generator_of_type(cls, function, arguments):
     return _with_type(function(*arguments), cls)
 
 
+def typed_generator(cls, function, first, second):
+    return _with_type(function(first, second), cls)
+
+
 def opened(source):
     iterator = iter(source)
     # A loop would call a user-defined iterator's __iter__ again.
@@ -328,6 +332,15 @@ def lasting_enumerate_items(source, start):
 
 
 def lasting_zip_items(sources, strict):
+    if len(sources) == 2 and not strict:
+        firsts, seconds = sources
+        for first in firsts:
+            for second in seconds:
+                yield first, second
+                break
+            else:
+                return
+        return
     iterators = [iter(source) for source in sources]
     while True:
         row = []
@@ -372,13 +385,7 @@ def long_range_items(source):
 
 def lasting_filter_items(function, source):
     for item in source:
-        if function(item):
-            yield item
-
-
-def lasting_filter_true(source):
-    for item in source:
-        if item:
+        if item if function is None else function(item):
             yield item
 
 
@@ -391,7 +398,7 @@ def reversed_items(source):
 
 def sorted_by_key(source, key, is_reversed):
     items = [item for item in source]
-    return _sort_by_keys(items, items if key is None else [key(item) for item in items], is_reversed)
+    return _sort_by_keys(items, items if key is None else _keys_of(key, items) or [key(item) for item in items], is_reversed)
 
 
 def sort_in_steps(items, keys, is_reversed):
@@ -600,7 +607,12 @@ def dict_fill(target, source, result):
             dict_set_item(target, key, source[key])
     else:
         index = 0
+        is_dict = type(target) is dict
         for pair in source:
+            if is_dict and type(pair) is tuple and len(pair) == 2:
+                target[pair[0]] = pair[1]
+                index += 1
+                continue
             if not hasattr(pair, "__iter__") and not hasattr(pair, "__getitem__"):
                 raise TypeError(f"cannot convert dictionary update sequence element #{index} to a sequence")
             pair = [item for item in pair]

@@ -211,6 +211,9 @@ class EnumType(type):
 
     def __call__(cls, value=_nothing, names=_nothing, *values, module=None, qualname=None, type=None, start=1,
                  boundary=None):
+        kind = value.__class__
+        if (kind is int or kind is str) and names is _nothing and (item := cls._value2member_map_.get(value)) is not None:
+            return item
         if value is _nothing:
             raise TypeError("EnumType.__call__() missing 1 required positional argument: 'value'")
         if names is not _nothing:

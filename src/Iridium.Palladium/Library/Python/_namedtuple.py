@@ -1,4 +1,4 @@
-from _records import field, maker
+from _records import field, maker, replace_items
 from _sys import caller
 from keyword import iskeyword
 
@@ -50,6 +50,8 @@ def namedtuple(typename, field_names, *, rename=False, defaults=None, module=Non
         return result
 
     def _replace(self, /, **kwds):
+        if (result := replace_items(self, fields, kwds)) is not None:
+            return result
         result = self._make([kwds.pop(name, value) for name, value in zip(fields, self)])
         if kwds:
             raise TypeError(f"Got unexpected field names: {list(kwds)!r}")

@@ -1,7 +1,7 @@
 from copy import deepcopy
 from _operator import attrgetter
 
-from _records import assign, bind, field_values, fields_equal, fields_less, fields_repr, initializer, replace_fields
+from _records import assign, bind, initializer, record_fields, replace_fields
 from _sys import caller
 from _types import GenericAlias, MappingProxyType
 from keyword import iskeyword
@@ -251,11 +251,11 @@ def _post_init(self):
 
 
 def _make_repr(names):
-    names = tuple(names)
+    native = record_fields(tuple(names))
     shown = set()
 
     def __repr__(self):
-        if text := fields_repr(self, names):
+        if text := native.repr(self):
             return text
         if id(self) in shown:
             return "..."
@@ -270,24 +270,27 @@ def _make_repr(names):
 
 def _values(names):
     """Returns a function that reads these attributes into a tuple."""
-    names = tuple(names)
-    general = attrgetter(*names)._tuple if names else lambda self: ()
-    return lambda self: field_values(self, names) or general(self)
+    return attrgetter(*names)._tuple if names else lambda self: ()
 
+
+# The following methods capture `native` first, so that the VM can use it in their place; see ComparedFields.
 
 def _make_hash(names):
+    native = record_fields(tuple(names))
     values = _values(names)
 
     def __hash__(self):
-        return hash(values(self))
+        return native.hash(self) or hash(values(self))
     return __hash__
 
 
 def _make_eq(names):
+    native = record_fields(names)
+
     def __eq__(self, other):
         if self is other:
             return True
-        if (equal := fields_equal(self, other, names)) is not None:
+        if (equal := native.equal(self, other)) is not None:
             return equal
         if type(other) is not type(self):
             return NotImplemented
@@ -307,17 +310,20 @@ def _set_order(cls, names):
             raise TypeError(
                 f"Cannot overwrite attribute {name} in class {cls.__name__}. Consider using functools.total_ordering")
 
+    native = record_fields(names)
     values = _values(names)
 
     def __lt__(self, other):
-        if (is_less := fields_less(self, other, names)) is not None:
-            return is_less
+        if (holds := native.order(self, other, True)) is not None:
+            return holds
         return values(self) < values(other) if type(other) is type(self) else NotImplemented
 
     def __le__(self, other):
         return values(self) <= values(other) if type(other) is type(self) else NotImplemented
 
     def __gt__(self, other):
+        if (holds := native.order(self, other, False)) is not None:
+            return holds
         return values(self) > values(other) if type(other) is type(self) else NotImplemented
 
     def __ge__(self, other):

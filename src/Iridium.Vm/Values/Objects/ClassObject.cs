@@ -15,10 +15,12 @@ internal sealed class ClassObject : HeapObject
         ("__class__", ClassTraits.ClassOverride), ("__getattribute__", ClassTraits.ClassOverride),
         ("__bool__", ClassTraits.Truth), ("__len__", ClassTraits.Length), ("__contains__", ClassTraits.Contains),
         ("__getitem__", ClassTraits.GetItem), ("__setitem__", ClassTraits.SetItem), ("__iter__", ClassTraits.Iteration),
+        ("__set__", ClassTraits.DataDescriptor), ("__delete__", ClassTraits.DataDescriptor),
     ];
 
     private NameMap? _found;
     private ClassTraits _traits;
+    private ComparedFields.Methods? _generatedMethods;
     private Shape? _openShape;
     private List<ClassObject>? _subclasses;
 
@@ -170,10 +172,12 @@ internal sealed class ClassObject : HeapObject
         return member;
     }
 
-    /// <summary>What the library has derived from lookups in this class. It is dropped together with the cached lookups.</summary>
+    /// <summary>What the library has derived from lookups in this class. It is dropped when the class's members change.</summary>
     internal object? LibraryCache;
 
-    internal void InvalidateLookups() => (_found, LibraryCache) = (null, null);
+    internal ComparedFields.Methods GeneratedMethods => _generatedMethods ??= new ComparedFields.Methods(this);
+
+    internal void InvalidateLookups() => _found = null;
 
     /// <summary>
     /// Fuel for looking up a name, or 0 if the lookup is quick even when every cache misses. What a program pays must not depend on
@@ -266,7 +270,8 @@ internal sealed class ClassObject : HeapObject
     {
         // Covers the lookups that refill the caches.
         meter.Work(Mro.Length / 16 * 64);
-        (_traits, _found, Instantiation, Initializer, LibraryCache) = (default, null, default, null, null);
+        (_traits, _found, Instantiation, Initializer) = (default, null, default, null);
+        (LibraryCache, _generatedMethods) = (null, null);
         IsConcrete = false;
     }
 
@@ -296,7 +301,7 @@ internal sealed class ClassObject : HeapObject
         ClassTraits traits = ClassTraits.Known | (isUnhashable ? ClassTraits.Unhashable : 0);
         // A built-in base may lack __bool__ and __len__, so a mixin behind it can supply them.
         foreach ((string name, ClassTraits trait) in IsBuiltIn ? [] : TraitsByMember)
-            if (Array.Exists(Mro, one => one.Attributes?.Contains(name) == true) && (trait is ClassTraits.Truth or ClassTraits.Length || FindUserMember(name).IsBound))
+            if (Array.Exists(Mro, one => one.Attributes?.Contains(name) == true) && (trait is ClassTraits.Truth or ClassTraits.Length or ClassTraits.DataDescriptor || FindUserMember(name).IsBound))
                 traits |= trait;
         if (hash.Ref is FunctionObject { Code.QualifiedName: "Enum.__hash__" } function && function.Body.Program.Modules[function.Code.Module].IsLibrary)
             traits |= ClassTraits.HashByName;

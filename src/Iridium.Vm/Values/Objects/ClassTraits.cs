@@ -25,4 +25,7 @@ internal enum ClassTraits
 
     /// <summary>See <see cref="Hashing.ByName"/>.</summary>
     HashByName = 1 << 20,
+
+    /// <summary><c>__set__</c> or <c>__delete__</c>.</summary>
+    DataDescriptor = 1 << 21,
 }

@@ -10,6 +10,7 @@ internal static class DecimalArithmetic
 {
     public static DecimalObject Add(DecimalContext context, DecimalObject left, DecimalObject right)
     {
+        if (SmallDecimals.Add(left, right, subtracts: false) is { } exact) return context.Finish(exact);
         if (FindSpecial(context, left, right) is { } special) return special;
         if (!left.IsFinite || !right.IsFinite)
         {
@@ -45,10 +46,12 @@ internal static class DecimalArithmetic
     }
 
     public static DecimalObject Subtract(DecimalContext context, DecimalObject left, DecimalObject right) =>
-        Add(context, left, right.IsNan ? right : right.WithSign(!right.IsNegative));
+        SmallDecimals.Add(left, right, subtracts: true) is { } exact ? context.Finish(exact)
+        : Add(context, left, right.IsNan ? right : right.WithSign(!right.IsNegative));
 
     public static DecimalObject Multiply(Meter meter, DecimalContext context, DecimalObject left, DecimalObject right)
     {
+        if (SmallDecimals.Multiply(left, right) is { } exact) return context.Finish(exact);
         if (FindSpecial(context, left, right) is { } special) return special;
         bool isNegative = left.IsNegative != right.IsNegative;
         if (!left.IsFinite || !right.IsFinite)
@@ -61,6 +64,7 @@ internal static class DecimalArithmetic
 
     public static DecimalObject Divide(Meter meter, DecimalContext context, DecimalObject left, DecimalObject right)
     {
+        if (SmallDecimals.Divide(left, right) is { } exact) return context.Finish(exact);
         if (FindSpecial(context, left, right) is { } special) return special;
         bool isNegative = left.IsNegative != right.IsNegative;
         if (!left.IsFinite)
@@ -154,6 +158,7 @@ internal static class DecimalArithmetic
     /// <summary>Changes a number's exponent by rounding or by padding with zeros.</summary>
     public static DecimalObject Rescale(DecimalObject number, long exponent, DecimalRounding rounding)
     {
+        if (SmallDecimals.Rescale(number, exponent, rounding) is { } small) return small;
         if (number.IsZero) return new DecimalObject(number.IsNegative, 0, exponent);
         return exponent <= number.Exponent
             ? new DecimalObject(number.IsNegative, number.Digits * PowersOfTen.Of(number.Exponent - exponent), exponent)
@@ -174,7 +179,7 @@ internal static class DecimalArithmetic
         if (!number.IsZero && number.Adjusted - exponent + 1 > context.Precision) return context.Invalid();
         if (!number.IsZero) PowersOfTen.Charge(context.Meter, number.Exponent - exponent);
         DecimalObject result = Rescale(number, exponent, rounding);
-        return PowersOfTen.CountDigits(result.Digits) > context.Precision || result.Adjusted > context.Emax
+        return result.DigitCount > context.Precision || result.Adjusted > context.Emax
             ? context.Invalid() : Signaled(context, number, result);
     }
 

@@ -123,10 +123,12 @@ internal sealed class DecimalContext : LibraryObject
     }
 
     /// <summary>Searches linearly, because each program hashes types differently and there are only a few.</summary>
-    private static int IndexOf(DictObject signals, string name)
+    private static int IndexOf(DictObject signals, string name) => IndexOf(signals, DecimalSignals.Types[name]);
+
+    private static int IndexOf(DictObject signals, ClassObject signal)
     {
-        ClassObject signal = DecimalSignals.Types[name];
-        for (int index = 0; index < Math.Min(signals.End, 2 * DecimalSignals.Types.Count); index++)
+        const int maxEntries = 32;
+        for (int index = 0; index < Math.Min(signals.End, maxEntries); index++)
             if (signals.IsAt(index) && signals.KeyAt(index).Ref == signal) return index;
         return -1;
     }
@@ -152,7 +154,7 @@ internal sealed class DecimalContext : LibraryObject
     {
         if (!number.Class.IsBuiltIn) number = number.WithSign(number.IsNegative);
         if (!number.IsFinite) return number;
-        int digits = PowersOfTen.CountDigits(number.Digits);
+        int digits = number.DigitCount;
         long adjusted = number.Exponent + digits - 1;
         if (digits <= _precision && adjusted <= _emax && adjusted >= _emin) return number;
         if (number.IsZero)
@@ -188,8 +190,12 @@ internal sealed class DecimalContext : LibraryObject
 
     public void SignalRounding(bool isExact)
     {
-        if (!isExact) Signal("Inexact");
-        Signal("Rounded");
+        // Nearly every rounding finds its flags already set.
+        if (!isExact && !IsQuietlySet(DecimalSignals.Inexact)) Signal("Inexact");
+        if (!IsQuietlySet(DecimalSignals.Rounded)) Signal("Rounded");
+
+        bool IsQuietlySet(ClassObject signal) => IndexOf(Flags, signal) is >= 0 and var flag && Flags.ItemAt(flag) is { IsBoolean: true, Bits: 1 }
+            && IndexOf(Traps, signal) is >= 0 and var trap && Traps.ItemAt(trap).Bits == 0;
     }
 
     /// <summary>Drops the last digits of a number.</summary>
@@ -201,20 +207,25 @@ internal sealed class DecimalContext : LibraryObject
         BigInteger kept = BigInteger.DivRem(digits, unit, out BigInteger rest);
         isExact = rest.IsZero;
         if (isExact) return kept;
-        int half = (2 * rest).CompareTo(unit);
-        bool isUp = rounding switch
-        {
-            DecimalRounding.HalfEven => half > 0 || half == 0 && !kept.IsEven,
-            DecimalRounding.HalfUp => half >= 0,
-            DecimalRounding.HalfDown => half > 0,
-            DecimalRounding.Up => true,
-            DecimalRounding.Down => false,
-            DecimalRounding.Ceiling => !isNegative,
-            DecimalRounding.Floor => isNegative,
-            _ => kept % 5 == 0,
-        };
-        return isUp ? kept + 1 : kept;
+        return RoundsUp(rounding, (2 * rest).CompareTo(unit), (int)(kept % 10), isNegative) ? kept + 1 : kept;
     }
+
+    /// <summary>Whether an inexact result is rounded away from zero.</summary>
+    /// <param name="rounding">The rounding mode.</param>
+    /// <param name="half">How the dropped digits compare with half a unit.</param>
+    /// <param name="lastDigit">The last digit that is kept.</param>
+    /// <param name="isNegative">The sign of the number.</param>
+    public static bool RoundsUp(DecimalRounding rounding, int half, int lastDigit, bool isNegative) => rounding switch
+    {
+        DecimalRounding.HalfEven => half > 0 || half == 0 && lastDigit % 2 == 1,
+        DecimalRounding.HalfUp => half >= 0,
+        DecimalRounding.HalfDown => half > 0,
+        DecimalRounding.Up => true,
+        DecimalRounding.Down => false,
+        DecimalRounding.Ceiling => !isNegative,
+        DecimalRounding.Floor => isNegative,
+        _ => lastDigit % 5 == 0,
+    };
 
     public string Describe()
     {

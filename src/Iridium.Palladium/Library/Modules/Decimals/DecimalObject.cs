@@ -46,11 +46,18 @@ internal sealed class DecimalObject : LibraryObject
         _kind = (int)kind;
     }
 
+    /// <summary>Creates a finite number from a nonnegative coefficient.</summary>
+    public static DecimalObject Small(bool isNegative, long digits, long exponent) =>
+        new() { _isNegative = isNegative, _digits = digits, _exponent = exponent };
+
     public static ClassObject Type { get; } = new("Decimal", "decimal", Classes.Object, () => new DecimalObject());
 
     public bool IsNegative => _isNegative;
 
     public BigInteger Digits => PlainData.Integer(_digits);
+
+    /// <summary>The coefficient of a finite number if it has at most 18 digits; otherwise -1. See <see cref="SmallDecimals"/>.</summary>
+    public long SmallDigits => _kind == (int)DecimalKind.Finite && _digits.IsInteger && _digits.Bits < SmallDecimals.Limit ? _digits.Bits : -1;
 
     public long Exponent => _exponent;
 
@@ -60,10 +67,12 @@ internal sealed class DecimalObject : LibraryObject
 
     public bool IsNan => Kind >= DecimalKind.Nan;
 
-    public bool IsZero => IsFinite && Digits.IsZero;
+    public bool IsZero => SmallDigits == 0;
 
     /// <summary>The exponent of the most significant digit.</summary>
-    public long Adjusted => _exponent + PowersOfTen.CountDigits(Digits) - 1;
+    public long Adjusted => _exponent + DigitCount - 1;
+
+    public int DigitCount => SmallDigits >= 0 ? SmallDecimals.CountDigits(SmallDigits) : PowersOfTen.CountDigits(Digits);
 
     public override long Bytes => 96 + ((_digits.Ref as BigIntegerObject)?.Size ?? 0);
 
@@ -83,7 +92,7 @@ internal sealed class DecimalObject : LibraryObject
         return this;
     }
 
-    public DecimalObject WithSign(bool isNegative) => new(isNegative, Digits, _exponent, Kind);
+    public DecimalObject WithSign(bool isNegative) => new() { _isNegative = isNegative, _digits = _digits, _exponent = _exponent, _kind = _kind };
 
     /// <summary>Converts any number exactly. Returns null for other values.</summary>
     public static DecimalObject? Of(Value value)
@@ -91,6 +100,7 @@ internal sealed class DecimalObject : LibraryObject
         value = PlainData.Unwrap(value);
         if (value.Ref is DecimalObject number) return number;
         if (value.IsFloat) return Of(value.Float);
+        if (value.IsIntegral && value.Bits > long.MinValue) return Small(value.Bits < 0, Math.Abs(value.Bits), 0);
         if (!PlainData.IsNumber(value)) return null;
         BigInteger integer = PlainData.Integer(value);
         return new DecimalObject(integer.Sign < 0, BigInteger.Abs(integer), 0);
@@ -115,6 +125,7 @@ internal sealed class DecimalObject : LibraryObject
     /// <summary>Returns -1, 0 or 1, or 2 if either value is NaN.</summary>
     public static int Compare(DecimalObject left, DecimalObject right)
     {
+        if (SmallDecimals.TryAlign(left, right, out long first, out long second)) return first.CompareTo(second);
         if (left.IsNan || right.IsNan) return 2;
         int a = left.IsZero ? 0 : left.IsNegative ? -1 : 1;
         int b = right.IsZero ? 0 : right.IsNegative ? -1 : 1;

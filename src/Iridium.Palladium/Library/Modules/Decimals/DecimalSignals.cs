@@ -13,6 +13,10 @@ internal static class DecimalSignals
     /// </summary>
     public static IReadOnlyDictionary<string, ClassObject> Types { get; } = Make();
 
+    public static ClassObject Inexact { get; } = Types["Inexact"];
+
+    public static ClassObject Rounded { get; } = Types["Rounded"];
+
     /// <summary>The signals that a context can raise, in the order of its repr.</summary>
     public static string[] Names { get; } =
     [

@@ -12,6 +12,7 @@ internal static class DecimalText
     public static DecimalObject? Parse(Meter meter, string text)
     {
         meter.Work(1 + text.Length);
+        if (SmallDecimals.Parse(text) is { } small) return small;
         meter.TakeScratch(4L * text.Length);
         ReadOnlySpan<char> rest = text.AsSpan().Trim();
         if (rest.Contains('_')) rest = rest.ToString().Replace("_", "");
@@ -154,7 +155,8 @@ internal static class DecimalText
             : new DecimalObject(result.IsNegative, result.Digits / 10, result.Exponent + 1);
     }
 
-    private static string Digits(Meter meter, DecimalObject number) => IntegerArithmetic.ToDecimal(meter, number.Digits);
+    private static string Digits(Meter meter, DecimalObject number) =>
+        number.SmallDigits >= 0 ? number.SmallDigits.ToString(CultureInfo.InvariantCulture) : IntegerArithmetic.ToDecimal(meter, number.Digits);
 
     private static string Zeros(Meter meter, long count) => meter.NewString(count, '0', static (text, zero) => text.Fill(zero));
 

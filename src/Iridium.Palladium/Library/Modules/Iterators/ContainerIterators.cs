@@ -119,4 +119,11 @@ internal sealed class PairwiseIterator(Value source) : ContainerIterator(Type)
         _previous = item;
         return pair;
     }
+
+    internal override bool TryTakePair(ref Value first, ref Value second)
+    {
+        if (!_previous.IsBound || _source.Ref is not IteratorObject items || !items.TryTakePlain(ref second)) return false;
+        (first, _previous) = (_previous, second);
+        return true;
+    }
 }

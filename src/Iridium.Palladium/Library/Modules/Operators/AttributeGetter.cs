@@ -4,7 +4,7 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Operators;
 
 /// <summary>The result of <c>operator.attrgetter("name")</c>. Names can be dotted.</summary>
-internal sealed class AttributeGetter(TupleObject? names) : LibraryObject(Type), ICompound
+internal sealed class AttributeGetter(TupleObject? names) : LibraryObject(Type), ICompound, IPlainGetter
 {
     private TupleObject? _names = names;
 
@@ -42,17 +42,28 @@ internal sealed class AttributeGetter(TupleObject? names) : LibraryObject(Type),
         return new AttributeGetter(names);
     }
 
+    public Value TryGet(ValueMachine machine, Value source) => TryGet(machine, source, alwaysTuple: false);
+
     private static Value Get(ref NativeCall call, bool alwaysTuple)
     {
-        TupleObject names = call.Object<AttributeGetter>(0)._names!;
-        Value[] items = call.Meter.NewArray<Value>(names.Count);
+        var getter = call.Object<AttributeGetter>(0);
+        return getter.TryGet(call.Machine, call[1], alwaysTuple) is { IsBound: true } found
+            ? found : call.Defer("attributes_of", call[1], getter._names!, alwaysTuple);
+    }
+
+    private Value TryGet(ValueMachine machine, Value source, bool alwaysTuple)
+    {
+        if (_names!.Count == 1 && !alwaysTuple) return Find(machine, source, _names[0].String!);
+        machine.Meter.Take(TupleObject.BytesFor(0));
+        Value[] items = machine.Meter.NewArray<Value>(_names.Count);
         for (int index = 0; index < items.Length; index++)
-        {
-            call.Work(1 + names[index].String!.Length / 16);
-            items[index] = PlainAttributes.Find(call.Machine, call[1], names[index].String!);
-            if (!items[index].IsBound) return call.Defer("attributes_of", call[1], names, alwaysTuple);
-        }
-        if (items.Length == 1 && !alwaysTuple) return items[0];
+            if (!(items[index] = Find(machine, source, _names[index].String!)).IsBound) return default;
         return new TupleObject(items);
+    }
+
+    private static Value Find(ValueMachine machine, Value source, string name)
+    {
+        machine.Meter.Work(1 + name.Length / 16);
+        return PlainAttributes.Find(machine, source, name);
     }
 }

@@ -4,7 +4,7 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Operators;
 
 /// <summary>The result of <c>operator.itemgetter(1)</c>. As a sort key, it needs no call into user code.</summary>
-internal sealed class ItemGetter(TupleObject? keys) : LibraryObject(Type), ICompound
+internal sealed class ItemGetter(TupleObject? keys) : LibraryObject(Type), ICompound, IPlainGetter
 {
     private TupleObject? _keys = keys;
 
@@ -38,27 +38,33 @@ internal sealed class ItemGetter(TupleObject? keys) : LibraryObject(Type), IComp
 
     private static Value Call(ref NativeCall call)
     {
-        TupleObject keys = call.Object<ItemGetter>(0)._keys!;
-        if (keys.Count == 1)
-            return TryGet(ref call, keys[0], out Value only) ? only : call.Defer("item_of", call[1], keys[0]);
-        call.Work(keys.Count);
-        Value[] items = call.Meter.NewArray<Value>(keys.Count);
+        var getter = call.Object<ItemGetter>(0);
+        return getter.TryGet(call.Machine, call[1]) is { IsBound: true } found ? found
+            : getter._keys!.Count == 1 ? call.Defer("item_of", call[1], getter._keys[0]) : call.Defer("items_of", call[1], getter._keys);
+    }
+
+    public Value TryGet(ValueMachine machine, Value source)
+    {
+        if (_keys!.Count == 1) return TryGet(machine.Meter, source, _keys[0], out Value only) ? only : default;
+        machine.Meter.Work(_keys.Count);
+        machine.Meter.Take(TupleObject.BytesFor(0));
+        Value[] items = machine.Meter.NewArray<Value>(_keys.Count);
         for (int index = 0; index < items.Length; index++)
-            if (!TryGet(ref call, keys[index], out items[index])) return call.Defer("items_of", call[1], keys);
+            if (!TryGet(machine.Meter, source, _keys[index], out items[index])) return default;
         return new TupleObject(items);
     }
 
     /// <returns>False if the machine must perform the lookup or raise the error.</returns>
-    private static bool TryGet(ref NativeCall call, Value key, out Value item)
+    private static bool TryGet(Meter meter, Value source, Value key, out Value item)
     {
         item = default;
-        switch (call[1].Ref)
+        switch (source.Ref)
         {
             case TupleObject tuple when key.IsInteger:
                 return TryGet(tuple.Items, key.Bits, out item);
             case ListObject { Class.IsBuiltIn: true } list when key.IsInteger:
                 return TryGet(list.Items, key.Bits, out item);
-            case DictObject { Class.IsBuiltIn: true } dict when dict.TryFind(call.Meter, key, out int place) && place >= 0:
+            case DictObject { Class.IsBuiltIn: true } dict when dict.TryFind(meter, key, out int place) && place >= 0:
                 item = dict.ItemAt(place);
                 return true;
             default:

@@ -29,16 +29,16 @@ internal sealed class FieldSlots
     private Shape? _newShape;
     private FieldSlots? _next;
 
-    private FieldSlots(ValueMachine machine, ClassObject type, TupleObject names)
+    private FieldSlots(ClassObject type, TupleObject names)
     {
         _names = names;
         _slots = new int[names.Count];
         _objectDefaults = [];
-        _isPlain = machine.FindMember(type, "__getattribute__").Ref is NativeFunction;
-        _hasSetter = machine.FindMember(type, "__setattr__").Ref is not NativeFunction;
+        _isPlain = !type.FindUserMember("__getattribute__").IsBound;
+        _hasSetter = type.FindUserMember("__setattr__").IsBound;
         foreach (Value name in names.Items)
         {
-            object? member = machine.FindMember(type, name.String!).Ref;
+            object? member = type.FindUserMember(name.String!).Ref;
             _isPlain &= member is not (PropertyObject or TupleField);
             _isAllowed &= type.Allows(name.String!);
             if (member is InstanceObject instance) _objectDefaults = [.. _objectDefaults, instance];
@@ -46,18 +46,27 @@ internal sealed class FieldSlots
     }
 
     /// <summary>Returns null if the fields need the general path. Charges for one pass over them.</summary>
-    public static FieldSlots? Of(ValueMachine machine, InstanceObject instance, TupleObject names)
+    public static FieldSlots? Of(Meter meter, InstanceObject instance, TupleObject names)
     {
         ClassObject type = instance.Class;
-        if (type.IsBuiltIn || type.WorkToFind("") > 0 || names.Count > MaxFields) return null;
-        machine.Meter.Work(names.Count);
+        if (type.IsBuiltIn || type.WorkToFind("") > 0 || names.Count > MaxFields || instance.Payload.IsBound) return null;
+        meter.Work(1 + names.Count);
         var found = type.LibraryCache as FieldSlots;
         while (found is not null && found._names != names) found = found._next;
-        found ??= Create(machine, type, names);
+        found ??= Create(type, names);
         if (found is not { _isPlain: true }) return null;
         foreach (InstanceObject member in found._objectDefaults)
-            if (machine.FindMember(member.Class, "__set__").IsBound || machine.FindMember(member.Class, "__delete__").IsBound) return null;
+            if (member.Class.Has(ClassTraits.DataDescriptor)) return null;
         return found;
+    }
+
+    /// <summary>Reads all fields into a buffer that has room for them.</summary>
+    /// <returns>False if the instance lacks one.</returns>
+    public bool TryGetAll(InstanceObject instance, Span<Value> values)
+    {
+        for (int index = 0; index < _slots.Length; index++)
+            if (!(values[index] = Get(instance, index)).IsBound) return false;
+        return true;
     }
 
     /// <summary>Returns a field of an instance of the class, or an unbound value if the instance does not have it.</summary>
@@ -89,11 +98,11 @@ internal sealed class FieldSlots
         if (isNew && instance.Shape.Count == values.Length) _newShape = instance.Shape;
     }
 
-    private static FieldSlots? Create(ValueMachine machine, ClassObject type, TupleObject names)
+    private static FieldSlots? Create(ClassObject type, TupleObject names)
     {
         foreach (Value name in names.Items)
             if (name.String is not { Length: <= MaxNameLength }) return null;
-        var created = new FieldSlots(machine, type, names) { _next = type.LibraryCache as FieldSlots };
+        var created = new FieldSlots(type, names) { _next = type.LibraryCache as FieldSlots };
         FieldSlots? last = created;
         for (int count = 1; count < MaxCached; count++) last = last?._next;
         last?._next = null;

@@ -40,7 +40,7 @@ internal sealed class RecordInitializer() : CallShortcut(Type)
     public override Value TryCall(ValueMachine machine, ReadOnlySpan<Value> arguments, ReadOnlySpan<Value> keywords)
     {
         if (arguments.Length <= keywords.Length || arguments[0].Ref is not InstanceObject instance
-            || FieldSlots.Of(machine, instance, _names!) is not { } slots || !slots.CanSet(_isFrozen))
+            || FieldSlots.Of(machine.Meter, instance, _names!) is not { } slots || !slots.CanSet(_isFrozen))
             return default;
         FieldValues buffer = default;
         Span<Value> values = buffer[.._names!.Count];
@@ -61,7 +61,7 @@ internal sealed class RecordInitializer() : CallShortcut(Type)
     {
         var changes = call.Object<DictObject>(1);
         if (call[0].Ref is not InstanceObject instance || Of(call.Machine, instance.Class) is not { _names: { } names } initializer
-            || initializer._positional < names.Count || changes.End > names.Count || FieldSlots.Of(call.Machine, instance, names) is not { } slots)
+            || initializer._positional < names.Count || changes.End > names.Count || FieldSlots.Of(call.Meter, instance, names) is not { } slots)
             return Value.None;
         FieldValues buffer = default;
         Span<Value> values = buffer[..names.Count];

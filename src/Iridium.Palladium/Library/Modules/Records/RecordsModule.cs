@@ -17,16 +17,15 @@ internal static class RecordsModule
         { "maker", NamedTupleFactory.Type },
         { "initializer", RecordInitializer.Type },
         { "replace_fields", "instance, changes, /", RecordInitializer.Replace },
-        { "fields_equal", "left, right, names, /", RecordMethods.Equal },
-        { "fields_less", "left, right, names, /", RecordMethods.Less },
-        { "field_values", "instance, names, /", RecordMethods.Values },
-        { "fields_repr", "instance, names, /", RecordMethods.Repr },
+        { "record_fields", RecordFields.Type },
+        { "replace_items", "items, fields, changes, /", ReplaceItems },
     })
     {
         Types = new Dictionary<ClassObject, MemberTable>
         {
             [NamedTupleFactory.Type] = NamedTupleFactory.Table,
             [RecordInitializer.Type] = RecordInitializer.Table,
+            [RecordFields.Type] = RecordFields.Table,
             [TupleField.Type] = new() { { "__doc__", static (ref call) => call.Object<TupleField>(0).Documentation! } },
         },
     };
@@ -41,6 +40,25 @@ internal static class RecordsModule
         call.Meter.Take(TupleObject.BytesFor(2) + 2 * TupleObject.BytesFor(instance.Shape.Count));
         return new TupleObject(
             new TupleObject(Array.ConvertAll(instance.Shape.Names, name => (Value)name)), new TupleObject(instance.Slots.AsSpan(0, instance.Shape.Count)));
+    }
+
+    /// <summary>A named tuple's <c>_replace</c>. Returns None for invalid arguments, and if the class has its own <c>_make</c>.</summary>
+    private static Value ReplaceItems(ref NativeCall call)
+    {
+        (TupleObject fields, DictObject changes) = (call.Object<TupleObject>(1), call.Object<DictObject>(2));
+        if (call[0].Ref is not TupleObject tuple || tuple.Count != fields.Count || tuple.Count > FieldSlots.MaxFields || changes.End > tuple.Count
+            || tuple.Class.Has(ClassTraits.Iteration | ClassTraits.Length)
+            || call.Machine.FindMember(tuple.Class, "_make").Ref is not MethodWrapper { Function.Ref: FunctionObject make }
+            || !call.Machine.Program.Modules[make.Code.Module].IsLibrary)
+            return Value.None;
+        call.Work(changes.End * (1 + ArgumentBinder.WorkFor(fields.Items)));
+        Value[] items = call.Meter.Copy(tuple.Items);
+        for (int index = 0; index < changes.End; index++)
+        {
+            if (!changes.IsAt(index) || FieldValues.IndexOf(fields.Items, changes.KeyAt(index)) is not (>= 0 and var place)) return Value.None;
+            items[place] = changes.ItemAt(index);
+        }
+        return new TupleObject(items, tuple.Class);
     }
 
     private static Value Bind(ref NativeCall call)

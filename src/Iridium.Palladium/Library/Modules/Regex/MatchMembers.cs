@@ -70,6 +70,7 @@ internal static class MatchMembers
     {
         MatchObject match = WithAllGroups(ref call);
         var result = new DictObject(call.Meter);
+        result.Reserve(call.Meter, match.Pattern.Program.Names.Count);
         foreach ((string name, int number) in match.Pattern.Program.Names)
             result.Set(call.Meter, name, match.Group(call.Meter, number) is { IsBound: true } text ? text : call[1]);
         return result;

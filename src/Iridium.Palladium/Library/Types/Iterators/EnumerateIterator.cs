@@ -44,6 +44,7 @@ internal sealed class EnumerateIterator(Value source, long index) : NativeIterat
         if (Iterables.TryOpen(ref call, call[1], out Value source) && call[2] is { IsInteger: true, Bits: < HighestStart })
             return new EnumerateIterator(source, call[2].Bits);
         if (call.Machine.Outcome != NativeOutcome.Nothing) return default;
+        if (source.IsBound) return LazyTypes.GenerateFromOpened(ref call, "enumerate_items", source, call[2]);
         return Iterables.IsIterable(call.Machine, call[1])
             ? LazyTypes.Generate(ref call, "enumerate_items", call[1], call[2])
             : call.Raise(ErrorKind.TypeError, $"'{Classes.Of(call[1]).FullName}' object is not iterable");

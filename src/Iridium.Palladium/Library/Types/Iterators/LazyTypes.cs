@@ -17,10 +17,18 @@ internal static class LazyTypes
     public static Value Generate(ref NativeCall call, string prelude, params ReadOnlySpan<Value> arguments) =>
         call.Defer("generator_of_type", call[0], call.Machine.PreludeFunction(prelude), new TupleObject(arguments));
 
+    /// <summary>Like <see cref="Generate"/>, but much cheaper, for two arguments whose iterable is already an iterator.</summary>
+    public static Value GenerateFromOpened(ref NativeCall call, string prelude, Value first, Value second) =>
+        call.Machine.HasPrelude("typed_generator")
+            ? call.Defer("typed_generator", call[0], call.Machine.PreludeFunction(prelude), first, second) : Generate(ref call, prelude, first, second);
+
     private static Value NewFilter(ref NativeCall call)
     {
         if (!Iterables.IsIterable(call.Machine, call[2]))
             return call.Raise(ErrorKind.TypeError, $"'{Classes.Of(call[2]).FullName}' object is not iterable");
+        if (call.Machine.HasPrelude("typed_generator"))
+            return call.Machine.TryIterate(call[2]) is { IsBound: true } source
+                ? GenerateFromOpened(ref call, "filter_items", call[1], source) : Generate(ref call, "filter_items", call[1], call[2]);
         return call[1].IsNone
             ? Generate(ref call, "filter_true", call[2]) : Generate(ref call, "filter_items", call[1], call[2]);
     }

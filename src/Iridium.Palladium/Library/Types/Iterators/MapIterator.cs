@@ -25,12 +25,29 @@ internal sealed class MapIterator(Value function, Value[] sources) : NativeItera
     {
         Value[] sources = _sources!;
         if (sources.Length == 1)
-            return call.Machine.TryNext(sources[0], out Value only) ? call.Call(_function, only) : default;
+            return call.Machine.TryNext(sources[0], out Value only) ? Apply(ref call, only) : default;
         call.Work(sources.Length / 2);
         Value[] items = call.Meter.Scratch<Value>(sources.Length);
         for (int index = 0; index < items.Length; index++)
             if (!call.Machine.TryNext(sources[index], out items[index])) return default;
         return call.Call(_function, items);
+    }
+
+    /// <summary>Calls conversions such as <c>int</c> and <c>str.strip</c> directly on scalars, because a deferred call costs far more.</summary>
+    private Value Apply(ref NativeCall call, Value item)
+    {
+        if (item.Object is not null) return call.Call(_function, item);
+        bool isClass = _function.Ref == Classes.Int || _function.Ref == Classes.Float || _function.Ref == Classes.Str;
+        NativeFunction? native = isClass ? call.Machine.FindMember((ClassObject)_function.Ref!, "__new__").Ref as NativeFunction
+            : _function.Ref is NativeFunction function
+                && (function.IsMethod ? function.Receiver == Classes.Of(item) : function is { Owner: "math" } or { Owner: "", Name: "len" or "abs" or "ord" or "chr" })
+                ? function : null;
+        Span<Value> arguments = [isClass ? _function : item, item, default, default];
+        int count = isClass ? 2 : 1;
+        if (native is null || native.Parameters.Count > arguments.Length || !native.Parameters.TryComplete(arguments, ref count)) return call.Call(_function, item);
+        call.Work(1 + native.Price);
+        var direct = new NativeCall(call.Machine, ref arguments[0], count, native);
+        return native.Code(ref direct);
     }
 
     private static Value New(ref NativeCall call)

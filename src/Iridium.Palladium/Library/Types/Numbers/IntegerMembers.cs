@@ -94,6 +94,13 @@ internal static class IntegerMembers
     private static Value Power(ref NativeCall call, Value left, Value right)
     {
         if (!IsInteger(left) || !IsInteger(right)) return SingletonObject.NotImplemented;
+        if (left is { IsInteger: true, Bits: > long.MinValue } && right is { IsInteger: true, Bits: >= 0 and < 64 } && call[2].IsNone
+            && (BitOperations.Log2((ulong)Math.Abs(left.Bits)) + 1) * right.Bits < 64)
+        {
+            long power = 1;
+            for (long count = 0; count < right.Bits; count++) power *= left.Bits;
+            return power;
+        }
         (BigInteger value, BigInteger exponent) = (Integer(left), Integer(right));
         if (!call[2].IsNone)
             return IsInteger(call[2])

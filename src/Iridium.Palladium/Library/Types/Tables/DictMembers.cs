@@ -69,7 +69,7 @@ internal static class DictMembers
                 return call.Machine.TryDeferred("dict_fill_named", dict, named);
             if (!done.IsBound) return default;
         }
-        return Update(ref call, dict, named, result);
+        return named.Count == 0 ? result : Update(ref call, dict, named, result);
     }
 
     /// <summary>Adds the items of a dict, or pairs.</summary>
@@ -92,8 +92,10 @@ internal static class DictMembers
             return call.Machine.Outcome == NativeOutcome.Nothing
                 ? call.Defer("dict_fill", dict, source, result) : default;
         call.Work(2 * pairs.Length);
+        dict.Reserve(call.Meter, Math.Min(pairs.Length, TableKeys.MaxReserved));
         for (int index = 0; index < pairs.Length; index++)
         {
+            if (pairs[index].Ref is TupleObject { Count: 2, Class.IsBuiltIn: true } tuple && dict.TrySet(call.Meter, tuple[0], tuple[1])) continue;
             if (!Iterables.IsIterable(call.Machine, pairs[index]))
                 return call.Raise(ErrorKind.TypeError,
                     $"cannot convert dictionary update sequence element #{index} to a sequence");

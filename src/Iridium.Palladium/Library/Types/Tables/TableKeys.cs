@@ -5,11 +5,15 @@ namespace Iridium.Palladium.Library;
 /// <summary>Operations shared by dicts, sets and dict views.</summary>
 internal static class TableKeys
 {
+    /// <summary>The most entries to reserve for keys that might all be equal.</summary>
+    public const int MaxReserved = 32;
+
     /// <summary>Adds all keys.</summary>
     /// <returns>False if user code is needed. Some keys might already have been added.</returns>
     public static bool TryAddAll(Meter meter, SetObject set, ReadOnlySpan<Value> keys)
     {
         meter.Work(keys.Length);
+        set.Reserve(meter, Math.Min(keys.Length, MaxReserved));
         foreach (Value key in keys)
             if (!set.TryAdd(meter, key)) return false;
         return true;
