@@ -1,6 +1,6 @@
 # Library functions that have native code for plain data must behave the same on both sides of that boundary.
 import bisect, copy, csv, enum, functools, heapq, io, itertools, math
-from collections import Counter, OrderedDict, namedtuple
+from collections import Counter, OrderedDict, defaultdict, namedtuple
 from dataclasses import asdict, astuple, dataclass, field, replace
 from decimal import Decimal
 from operator import attrgetter, itemgetter
@@ -176,3 +176,20 @@ show(lambda: sorted(links), lambda: max(links), lambda: max([Reversed(1), Revers
      lambda: list(map(int, ["1", 2.5, "x"])), lambda: list(map(str.upper, ["a", 1])), lambda: list(map(str, [1, None, 0.5, [1]])),
      lambda: list(filter(None, (n for n in range(3)))), lambda: list(zip((n for n in "ab"), (n for n in "c"))), lambda: dict((n, n) for n in "ab"),
      lambda: [3 ** 39, 3 ** 40, (-2) ** 63, (-7) ** 21, 0 ** 0, 2 ** 62], lambda: [0.01, 0.1 + 0.2, 999999999999.99, 1.005, 100.0, 0.07])
+
+
+class Logged(defaultdict):
+    def __setitem__(self, key, value):
+        print("storing", key)
+        super().__setitem__(key, value)
+
+
+groups = defaultdict(list)
+groups[1].append(2)
+groups.default_factory = float
+show(lambda: groups[2], lambda: groups, lambda: Logged(int)[1], lambda: defaultdict()[1], lambda: int(Decimal("-2.9")), lambda: float(Decimal("0.5")),
+     lambda: int(Decimal("NaN")), lambda: list(io.StringIO("a\r\nb\nc", newline="")))
+amounts = [Decimal(text) for text in ("0", "-0.00", "1.005", "-2.5", "999999999999999999", "0.000000000000000001", "3E+17", "8", "4294967296")]
+for left in amounts:
+    print(*[f"{left + right} {left - right} {left * right} {left / right if right else ''} {left < right}" for right in amounts])
+    print(*[left.quantize(Decimal("0.01"), rounding) for rounding in ("ROUND_HALF_EVEN", "ROUND_HALF_UP", "ROUND_FLOOR", "ROUND_05UP")])

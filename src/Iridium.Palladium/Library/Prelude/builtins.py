@@ -60,6 +60,8 @@ def truth_of(value):
 
 def length_by_method(method, value):
     found = method(value)
+    if type(found) is int and 0 <= found <= 0x7FFF_FFFF:
+        return found
     if not isinstance(found, int):
         found = as_index(found)
     if found < 0:
@@ -673,7 +675,10 @@ def set_remove(table, key, must_exist):
 
 def set_change(table, sources, adds, result):
     for source in sources:
-        if adds:
+        if adds and type(table) is set:
+            for key in source:
+                table.add(key)
+        elif adds:
             set_update(table, source)
         else:
             for key in source:

@@ -175,6 +175,20 @@ class StringIO(_InMemory, TextIOBase):
         self._splits_at_return = newline == ""
         self._open(self._checked(initial_value or ""))
 
+    def write(self, s, /):
+        if type(s) is not str or self._place != self._size or self._newline != "\n" or self._universal:
+            return _InMemory.write(self, s)
+        self._parts.append(s)
+        self._place = self._size = self._size + len(s)
+        return len(s)
+
+    def __next__(self):
+        if type(self) is not StringIO or self._parts or self._place >= self._size:
+            return IOBase.__next__(self)
+        start = self._place
+        self._place = self._line_end(self._content, start)
+        return self._content[start:self._place]
+
     def _checked(self, s):
         if not isinstance(s, str):
             raise TypeError(f"string argument expected, got '{type(s).__name__}'")

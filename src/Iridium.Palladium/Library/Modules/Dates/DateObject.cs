@@ -76,7 +76,7 @@ internal sealed class DateObject : DayObject
 
     public override int DayNumber => _day;
 
-    public override string Text => Date.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
+    public override string Text => Date.ToString("O", CultureInfo.InvariantCulture);
 
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _day);
 

@@ -7,7 +7,7 @@ namespace Iridium.Palladium.Library.Modules.Dates;
 internal static class IsoText
 {
     public static string Of(DateTimeObject moment, string separator, string precision) => string.Concat(
-        moment.Date.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture), separator,
+        moment.Date.ToString("O", CultureInfo.InvariantCulture), separator,
         Time(moment.OfDay, precision), moment.Offset is { } offset ? Offset(offset) : "");
 
     public static string Of(DateTimeObject moment, char separator, string precision) =>
@@ -18,22 +18,19 @@ internal static class IsoText
     /// <exception cref="ProgramError">The precision is unknown.</exception>
     public static string Time(long microseconds, string precision)
     {
-        long second = microseconds / TimeDeltaObject.Second;
-        long fraction = microseconds % TimeDeltaObject.Second;
-        string hours = (second / 3600).ToString("00", CultureInfo.InvariantCulture);
-        string minutes = string.Create(CultureInfo.InvariantCulture, $"{hours}:{second / 60 % 60:00}");
-        string seconds = string.Create(CultureInfo.InvariantCulture, $"{minutes}:{second % 60:00}");
-        return precision switch
+        // The round-trip format is HH:mm:ss.fffffff, and far faster than any custom one.
+        Span<char> text = stackalloc char[16];
+        new TimeOnly(microseconds * TimeSpan.TicksPerMicrosecond).TryFormat(text, out _, "O", CultureInfo.InvariantCulture);
+        return text[..(precision switch
         {
-            "auto" =>
-                fraction == 0 ? seconds : string.Create(CultureInfo.InvariantCulture, $"{seconds}.{fraction:000000}"),
-            "hours" => hours,
-            "minutes" => minutes,
-            "seconds" => seconds,
-            "milliseconds" => string.Create(CultureInfo.InvariantCulture, $"{seconds}.{fraction / 1000:000}"),
-            "microseconds" => string.Create(CultureInfo.InvariantCulture, $"{seconds}.{fraction:000000}"),
+            "auto" => microseconds % TimeDeltaObject.Second == 0 ? 8 : 15,
+            "hours" => 2,
+            "minutes" => 5,
+            "seconds" => 8,
+            "milliseconds" => 12,
+            "microseconds" => 15,
             _ => throw ProgramErrors.Value("Unknown timespec value"),
-        };
+        })].ToString();
     }
 
     /// <summary>Formats an offset such as <c>+01:00</c>, with seconds only if they are nonzero.</summary>

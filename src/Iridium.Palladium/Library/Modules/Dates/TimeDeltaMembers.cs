@@ -66,6 +66,7 @@ internal static class TimeDeltaMembers
 
     private static Value Make(ref NativeCall call)
     {
+        if (SumOfSmallIntegers(ref call) is { } total) return WithClass(ref call, TimeDeltaObject.Of(total));
         ChargeForLargeIntegers(ref call);
         BigInteger sum = 0;
         double fraction = 0;
@@ -91,6 +92,18 @@ internal static class TimeDeltaMembers
         if (Math.Abs(rounded - fraction) == 0.5)
             rounded = 2 * Math.Round((fraction + odd) * 0.5, MidpointRounding.AwayFromZero) - odd;
         return WithClass(ref call, TimeDeltaObject.Of(sum + (long)rounded));
+    }
+
+    /// <summary>Returns the microseconds, or null unless every argument is a 32-bit integer.</summary>
+    private static Int128? SumOfSmallIntegers(ref NativeCall call)
+    {
+        Int128 sum = 0;
+        for (int index = 0; index < Units.Length; index++)
+        {
+            if (call[index + 1] is not { IsInteger: true, Bits: >= int.MinValue and <= int.MaxValue } count) return null;
+            if (count.Bits != 0) sum += Math.BigMul(count.Bits, Units[index].Item2);
+        }
+        return sum;
     }
 
     /// <summary>Returns the object as an instance of the called class, which can be a subclass.</summary>

@@ -48,7 +48,7 @@ internal sealed class RecordInitializer() : CallShortcut(Type)
         for (int index = 0; index < values.Length; index++)
         {
             if (!values[index].IsBound) values[index] = _defaults![index];
-            if (_factories![index].IsBound && values[index].Ref == _defaults![index].Ref) values[index] = NewContainer(machine.Meter, _factories[index]);
+            if (_factories![index].IsBound && values[index].Ref == _defaults![index].Ref) values[index] = EmptyValues.Create(machine.Meter, _factories[index]);
             if (!values[index].IsBound) return default;
         }
         slots.Set(machine.Meter, instance, values);
@@ -80,12 +80,6 @@ internal sealed class RecordInitializer() : CallShortcut(Type)
         type.Class.IsBuiltIn && machine.FindMember(type, "__init__").Ref is FunctionObject function
         && machine.ShortcutOf(function) is RecordInitializer initializer && !machine.FindOverride(type, "__new__").IsBound
         && machine.FindMember(type, "__dataclass_fields__").Ref == initializer._fields ? initializer : null;
-
-    /// <summary>Calls one of the usual default factories. For any other, it returns an unbound value.</summary>
-    private static Value NewContainer(Meter meter, Value factory) =>
-        factory.Ref == Classes.List ? new ListObject(meter)
-        : factory.Ref == Classes.Dict ? new DictObject(meter)
-        : factory.Ref == Classes.Set ? new SetObject(meter) : default(Value);
 
     private static Value New(ref NativeCall call)
     {

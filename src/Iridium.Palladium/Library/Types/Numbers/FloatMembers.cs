@@ -98,6 +98,7 @@ internal static class FloatMembers
         Value method = call.Machine.FindMember(call[1], "__float__");
         if (PlainData.IsNumber(value) && (value.Ref == call[1].Ref || method.Ref is NativeFunction))
             return Payloads.Give(ref call, type, TryFloat(value, out double number) ? number : default);
+        if (value.Ref is LibraryObject && method.Ref is NativeFunction) return Payloads.Give(ref call, type, call.Call(method, value));
         if (method.IsBound) return Payloads.Give(ref call, type, call.Defer("float_by_method", call[1], "__float__"));
         return call.Machine.FindMember(call[1], "__index__").IsBound
             ? Payloads.Give(ref call, type, call.Defer("float_by_method", call[1], "__index__"))

@@ -139,6 +139,8 @@ internal static class IntegerMembers
         bool isOwn = value.Ref == call[1].Ref || call.Machine.FindMember(call[1], "__int__").Ref is NativeFunction;
         if (isOwn && IsInteger(value)) return Payloads.Give(ref call, type, Value.Of(Integer(value)));
         if (isOwn && value.IsFloat) return Payloads.Give(ref call, type, Value.Of(NumberText.ToInteger(value.Float)));
+        if (value.Ref is LibraryObject && call.Machine.FindMember(value, "__int__").Ref is NativeFunction convert)
+            return Payloads.Give(ref call, type, call.Call(convert, value));
         foreach (string method in new[] { "__int__", "__index__", "__trunc__" })
             if (call.Machine.FindMember(call[1], method).IsBound)
                 return Payloads.Give(ref call, type, call.Defer("int_by_method", call[1], method));
