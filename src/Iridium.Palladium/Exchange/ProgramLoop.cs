@@ -55,6 +55,16 @@ internal sealed class ProgramLoop
     /// <summary>Whether <see cref="LoopStep.Run"/> has something to do.</summary>
     public bool HasReady => Ready is { Count: > 0 };
 
+    /// <summary>The tasks that have not finished.</summary>
+    public int TaskCount => Tasks?.Count ?? 0;
+
+    /// <summary>The callbacks that wait for a time, each with its arguments.</summary>
+    public IEnumerable<(Value Callback, TupleObject Arguments)> TimedCallbacks =>
+        from timer in Timers?.Items.ToArray() ?? []
+        let handle = (timer.Ref is TupleObject { Count: 3 } entry ? entry[2].Ref : null) as InstanceObject
+        where handle?.GetAttribute("_args").Ref is TupleObject
+        select (handle.GetAttribute("_callback"), (TupleObject)handle.GetAttribute("_args").Ref!);
+
     /// <summary>When the earliest timer is due, in microseconds on the monotonic clock.</summary>
     public long? NextTimer => Timers is { Count: > 0 } timers && timers[0].Ref is TupleObject { Count: 3 } first ? DeadlineOf(first[0]) : null;
 
@@ -66,6 +76,9 @@ internal sealed class ProgramLoop
 
     /// <summary>Whether the executing task is that of <see cref="CurrentCall"/> itself, and not one that it has created.</summary>
     public bool IsInTaskOfCall => Instance?.GetAttribute("_current").Ref is InstanceObject task && IsTaskOfCall(task);
+
+    /// <summary>Whether the executing task is the one that a blocked <c>asyncio.run</c> waits for.</summary>
+    public bool IsInMainTask => Instance?.GetAttribute("_current").Ref is InstanceObject task && Instance.GetAttribute("_main").Ref == task;
 
     /// <summary>The call that the first ready task belongs to, or 0, and the name of its coroutine or of the first ready callback.</summary>
     public (long Call, string Function) FirstReady => (Ready is { Count: > 0 } ready ? (ready[0].Ref as InstanceObject)?.GetAttribute("_callback").Ref : null) switch
@@ -80,6 +93,8 @@ internal sealed class ProgramLoop
     private ValueMachine Values => _machine.Values!;
 
     private DequeObject? Ready => Instance?.GetAttribute("_ready").Ref as DequeObject;
+
+    private DictObject? Tasks => Instance?.GetAttribute("_tasks").Ref as DictObject;
 
     private ListObject? Timers => Instance?.GetAttribute("_timers").Ref as ListObject;
 
@@ -105,21 +120,24 @@ internal sealed class ProgramLoop
         foreach (string name in (string[])["_main", "_current"])
         {
             if (loop.GetAttribute(name).Ref is not InstanceObject task) continue;
-            Replace(task, "_state", "cancelled");
-            Replace(task, "_error", new ExceptionObject(TasksModule.CancelledError));
+            MarkCancelled(task, new ExceptionObject(TasksModule.CancelledError));
             Replace(loop, name, Value.None);
         }
         Clear(TasksModule.LoopModule, "_running");
         Clear("_current", "task");
     }
 
-    /// <summary>Drops all tasks and timers without running them or allocating, when not even the loop's own bookkeeping can run.</summary>
+    /// <summary>Drops all tasks and timers without running them, for an upgrade or when not even the loop's own bookkeeping can run.</summary>
     public void DropAll()
     {
         Unwind();
         Ready?.Clear();
         Timers?.Clear();
         if (Instance is not { } loop) return;
+        // Code that still holds a task must not wait for it for ever.
+        var error = new ExceptionObject(TasksModule.CancelledError);
+        for (int index = 0; index < (Tasks?.End ?? 0); index++)
+            if (Tasks!.IsAt(index) && Tasks.KeyAt(index).Ref is InstanceObject task) MarkCancelled(task, error);
         Replace(loop, "_dead_timers", 0);
         foreach (string name in (string[])["_tasks", "_calls", "_unretrieved"]) Replace(loop, name, new DictObject(Meter.Unlimited()));
         if (SlotOf(TasksModule.LoopModule, "operations") is >= 0 and var slot) Values.Globals[slot] = new DictObject(Meter.Unlimited());
@@ -136,6 +154,12 @@ internal sealed class ProgramLoop
     internal static long CallOf(InstanceObject? task) => task?.GetAttribute("_call") is { IsInteger: true } number ? number.Bits : 0;
 
     private static double Seconds(Value time) => time.IsFloat ? time.Float : time.IsIntegral ? time.Bits : double.NaN;
+
+    private static void MarkCancelled(InstanceObject task, ExceptionObject error)
+    {
+        Replace(task, "_state", "cancelled");
+        Replace(task, "_error", error);
+    }
 
     private static void Replace(InstanceObject owner, string name, Value value)
     {

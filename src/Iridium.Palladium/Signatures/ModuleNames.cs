@@ -22,15 +22,16 @@ internal sealed class ModuleNames
     public ModuleNames(ModuleCode code)
     {
         _code = code;
-        var source = new SourceText(code.Source!, code.File);
-        Text = source.Text;
-        Body = Parser.Parse(new ErrorList(source)).Body;
+        Source = new SourceText(code.Source!, code.File);
+        Body = Parser.Parse(new ErrorList(Source)).Body;
         Bind(Body);
     }
 
     public string Name => _code.Name;
 
-    public string Text { get; }
+    public SourceText Source { get; }
+
+    public string Text => Source.Text;
 
     public ImmutableArray<Statement> Body { get; }
 

@@ -13,12 +13,20 @@ internal sealed class Baseline
     private readonly Structure _structure;
     private readonly ValueMachine _live;
     private readonly HashSet<int> _volatile = [];
+    private readonly HashSet<int> _traced;
 
     public Baseline(UpgradeRequest request, UpgradeLink link, UpgradeRunner runner, Structure structure)
     {
-        (_structure, _live, runner.HasReadEntropy) = (structure, request.Machine.Values!, false);
+        (_structure, _live) = (structure, request.Machine.Values!);
+        (var trace, bool hasReadEntropy) = (new EntropyTrace(link.Old), false);
+        runner.EntropyObserver = machine =>
+        {
+            hasReadEntropy = true;
+            trace.Note(machine);
+        };
         Machine = Initialize(request, runner);
-        if (runner.HasReadEntropy) _volatile = link.VolatileSlots.GetOrAdd(request.Module, _ => FindVolatileSlots(request, link, runner));
+        (runner.EntropyObserver, _traced) = (null, trace.FindSlots(Values));
+        if (hasReadEntropy) _volatile = link.VolatileSlots.GetOrAdd(request.Module, _ => FindVolatileSlots(request, link, runner));
         Definitions = new DefinitionMap(_live, link.Old, slot => Values.Globals[slot], ObjectsOf(Values));
         foreach (int slot in link.Old.BindingOrder)
             if (Values.Globals[slot].Ref is HeapObject item) _owners.TryAdd(item, slot);
@@ -39,10 +47,12 @@ internal sealed class Baseline
         return walker.Objects;
     }
 
+    /// <summary>Whether a variable has another initial value in each run.</summary>
     public bool IsVolatile(int slot) => _volatile.Contains(slot);
 
     /// <summary>Whether a variable still has the value that the old source gives it, regardless of the clock and randomness.</summary>
-    public bool IsUnchanged(int slot) => Values.Globals[slot].IsBound && !_volatile.Contains(slot) && IsUnchanged(_live.Globals[slot], Values.Globals[slot], slot);
+    public bool IsUnchanged(int slot) =>
+        Values.Globals[slot].IsBound && !_volatile.Contains(slot) && !_traced.Contains(slot) && IsUnchanged(_live.Globals[slot], Values.Globals[slot], slot);
 
     /// <summary>The objects of other variables are compared by name, so a table that refers to state does not change with that state.</summary>
     public bool IsUnchanged(Value live, Value initial, int slot = -1) => _structure.AreEqual(live, initial, (left, right) =>

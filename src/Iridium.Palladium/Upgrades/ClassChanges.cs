@@ -19,6 +19,8 @@ internal sealed class ClassChanges
             string[] attributes = [.. InitializerAnalysis.AttributesSetBy(fresh, heaps.Link.New).Except(InitializerAnalysis.AttributesSetBy(old, heaps.Link.Old))
                 .Where(name => !Provides(fresh, name)).Order(StringComparer.Ordinal)];
             if (fields.Length + attributes.Length > 0) _required[type] = [.. fields.Union(attributes)];
+            if (ObjectRepair.FieldsOf(old).Select(one => one.Name).Except(ObjectRepair.FieldsOf(fresh).Select(one => one.Name)).FirstOrDefault() is { } dropped)
+                DroppedFields[type] = dropped;
             NoteRemovedWithin(old, isNew: true, heaps, transfer);
         }
         foreach ((ClassObject layout, string field) in classes.Unconverted) _unconverted[(ClassObject)transfer.CopyOf(layout)!] = field;
@@ -32,6 +34,9 @@ internal sealed class ClassChanges
     }
 
     public Dictionary<ClassObject, string[]> NewFields { get; } = [];
+
+    /// <summary>For each dataclass that has lost fields, the first of them.</summary>
+    public Dictionary<ClassObject, string> DroppedFields { get; } = [];
 
     public bool IsRemoved(HeapObject item) => item is ClassObject type && _removed.ContainsKey(type);
 
@@ -59,7 +64,7 @@ internal sealed class ClassChanges
         return null;
     }
 
-    private static bool IsOfLibrary(ValueMachine machine, ClassObject type) =>
+    public static bool IsOfLibrary(ValueMachine machine, ClassObject type) =>
         machine.Program.ModulesByName.TryGetValue(type.Module, out int module) && machine.Program.Modules[module].IsLibrary;
 
     private static bool Provides(ClassObject type, string name) => type.Mro.Any(one => one.Attributes?.Get(name).Ref is not (null or MemberObject) || one.Attributes?.Contains("__getattr__") == true);

@@ -78,7 +78,7 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report)
     private void MergeAttributes(ClassObject old, ClassObject? initial, ClassObject type)
     {
         var meter = Meter.Unlimited();
-        bool isLibrary = heaps.Live.Program.ModulesByName.TryGetValue(old.Module, out int module) && heaps.Live.Program.Modules[module].IsLibrary;
+        bool isLibrary = ClassChanges.IsOfLibrary(heaps.Live, old);
         foreach ((string name, Value live) in Structure.Named(old.Attributes))
         {
             if (IsGenerated(name) || live.Ref is MemberObject or TupleField || DefinitionMap.MembersOf(old)?.Contains(name) == true) continue;

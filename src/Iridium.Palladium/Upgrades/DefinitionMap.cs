@@ -57,12 +57,19 @@ internal sealed class DefinitionMap
     public void Add(HeapObject item, Value counterpart)
     {
         if (item.Mark == HeapObject.Shared || counterpart.Ref is not HeapObject other || _counterparts.ContainsKey(item)) return;
-        // Objects cannot move to a class that stores them differently, so the old class counts as removed.
-        if (item is ClassObject type && (other is not ClassObject { IsBuiltIn: false } same || same.Layout != type.Layout || (MembersOf(type) is null) != (MembersOf(same) is null))) return;
+        if (item is ClassObject type && (other is not ClassObject { IsBuiltIn: false } same || !CanReplace(type, same))) return;
         _counterparts[item] = other;
         _targets.Add(other);
         if (item is ClassObject from) _classes.Add((from, (ClassObject)other));
     }
+
+    /// <summary>Objects cannot move to a class that stores them differently, so the old class then counts as removed. Enum members do not move, but are replaced.</summary>
+    private static bool CanReplace(ClassObject old, ClassObject fresh) => (MembersOf(old), MembersOf(fresh)) switch
+    {
+        (null, null) => old.Layout == fresh.Layout,
+        ({ } before, { } after) => old.Layout == fresh.Layout || !old.FindUserMember("_boundary_").IsBound && Structure.Named(before).All(member => after.Contains(member.Name)),
+        _ => false,
+    };
 
     private static bool IsNamed(FunctionObject function) => !function.Code.QualifiedName.Contains('<') && function.Code.Kind < FunctionKind.ClassBody;
 

@@ -3,19 +3,26 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Palladium.Upgrades;
 
-/// <summary>Warns about timers, messages and tasks that the new top-level code adds, because existing programs do not get them.</summary>
+/// <summary>Warns where the new version would set other timers, watches or tasks than a program has, because it keeps those that it has.</summary>
 internal sealed class EffectReview(ReportBuilder report)
 {
     private const string Advice = "existing instances do not get it, unless a @migration does the same";
 
-    private readonly HashSet<string> _old = [], _new = [];
+    private readonly HashSet<Effect> _old = [], _new = [];
+
+    /// <param name="Details">Its time and arguments.</param>
+    private sealed record Effect(string Kind, string Function, string Details)
+    {
+        public override string ToString() => $"{Kind} for {Function}()";
+    }
 
     public void Observe(HostCallRequest request, UpgradeStep step)
     {
-        string? effect = request switch
+        Effect? effect = request switch
         {
-            HostCallRequest.Send send => $"a timer or message for {send.Function}()",
-            HostCallRequest.Watch watch => $"a watch for {watch.Function}()",
+            HostCallRequest.Send send => new Effect(
+                send.Cron is not null ? "a schedule" : send.ReturnsTimer ? "a timer" : "a message", send.Function, $"{send.Cron} {send.Delay.TotalSeconds:F0}"),
+            HostCallRequest.Watch watch => new Effect("a watch", watch.Function, watch.Watched),
             _ => null,
         };
         if (effect is not null && step != UpgradeStep.Migration) (step == UpgradeStep.TopLevel ? _new : _old).Add(effect);
@@ -24,11 +31,31 @@ internal sealed class EffectReview(ReportBuilder report)
     /// <summary>Also drops the tasks of the new top-level code.</summary>
     public void CompareTopLevels(Machine fresh, Machine baseline)
     {
-        foreach (string effect in _new.Except(_old)) report.Warnings.Add($"the top-level code now creates {effect}; {Advice}");
+        foreach (Effect effect in _new.Except(_old))
+        {
+            report.Warnings.Add(_old.Any(old => $"{old}" == $"{effect}")
+                ? $"the top-level code sets {effect} differently; existing instances keep theirs, unless a @migration replaces it"
+                : $"the top-level code now creates {effect}; {Advice}");
+        }
         var loop = new ProgramLoop(fresh);
-        if (CountTasks(loop) > CountTasks(new ProgramLoop(baseline))) report.Warnings.Add($"the top-level code now creates a task; {Advice}");
+        if (loop.TaskCount > new ProgramLoop(baseline).TaskCount) report.Warnings.Add($"the top-level code now creates a task; {Advice}");
         loop.DropAll();
     }
 
-    public static int CountTasks(ProgramLoop loop) => (loop.Instance?.GetAttribute("_tasks").Ref as Vm.Values.DictObject)?.Count ?? 0;
+    /// <param name="calls">The calls that the program held before its migrations, and still holds.</param>
+    /// <param name="link">The two versions.</param>
+    /// <param name="changedConstants">Their slots.</param>
+    public void ReviewTimers(IEnumerable<HeldCall> calls, UpgradeLink link, HashSet<int> changedConstants)
+    {
+        foreach ((string kind, string function) in calls.Select(call => (call.Kind, call.Function)).Where(call => call.Kind is "a timer" or "a schedule").Distinct())
+        {
+            TimerSite[] before = [.. link.Old.TimerSites[function]], after = [.. link.New.TimerSites[function]];
+            int constant = after.SelectMany(site => site.Reads).FirstOrDefault(changedConstants.Contains, -1);
+            bool wasSet = before.Length > 0 || _old.Any(effect => effect.Function == function);
+            string? change = wasSet && after.Length == 0 && !_new.Any(effect => effect.Function == function) ? "the new version sets none"
+                : before.Any(old => after.All(site => site.Code != old.Code)) ? "the code that sets it changed"
+                : constant >= 0 ? $"`{report.NameOf(constant)}` changed" : null;
+            if (change is not null) report.Warnings.Add($"{kind} for {function}() is pending and keeps its time and arguments, although {change}");
+        }
+    }
 }

@@ -87,6 +87,12 @@ internal sealed class HeapMerge
     public bool HasSameInitialValue(Value initial, Value fresh, Func<HeapObject, bool> isOfOtherVariable) =>
         Structure.AreEqual(initial, fresh, (left, right) => _initialDefinitions.Decide(left, right) ?? (right != fresh.Ref && isOfOtherVariable(right) ? true : null));
 
+    /// <summary>Whether two definitions agree in what their code does not show: defaults, decorators and base classes.</summary>
+    public bool HasSameSurroundings(Value initial, Value fresh, Func<HeapObject, bool> isOfOtherVariable) => (initial.Ref, fresh.Ref) is (ClassObject before, ClassObject after)
+        ? before.Bases.Select(type => type.Name).SequenceEqual(after.Bases.Select(type => type.Name))
+            && HasSameInitialValue(before.FindUserMember("__dataclass_params__"), after.FindUserMember("__dataclass_params__"), isOfOtherVariable)
+        : Structure.AreEqual(initial, fresh, (left, right) => left == initial.Ref ? null : _initialDefinitions.Decide(left, right) ?? (isOfOtherVariable(right) ? true : null));
+
     /// <summary>Returns the object that takes another's place in the merged heap, or null.</summary>
     public HeapObject? FindReplacement(HeapObject item)
     {

@@ -39,4 +39,8 @@ internal enum UpgradeStep
 /// <param name="Kind">What holds the call, for messages: "a timer", "a schedule", "a watch" or "a queued call".</param>
 /// <param name="Function">The function's name.</param>
 /// <param name="Arguments">The arguments as <see cref="ProgramCalls.Begin(string, ReadOnlyMemory{byte}, bool)"/> will receive them.</param>
-internal sealed record HeldCall(string Kind, string Function, ReadOnlyMemory<byte> Arguments);
+internal sealed record HeldCall(string Kind, string Function, ReadOnlyMemory<byte> Arguments)
+{
+    /// <summary>Whether a migration of this upgrade has set it.</summary>
+    public bool IsNew { get; init; }
+}

@@ -4,7 +4,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
 
-/// <summary>Finds the attributes that a class's <c>__init__</c> sets on every path, including through the methods that it calls on <c>self</c>.</summary>
+/// <summary>Finds the attributes that a class's <c>__init__</c> sets on every path, including through the methods and setters of <c>self</c>.</summary>
 internal sealed class InitializerAnalysis
 {
     private const int MaxDepth = 20;
@@ -26,7 +26,8 @@ internal sealed class InitializerAnalysis
     private ImmutableHashSet<string> OfMethod(string name, int start)
     {
         int owner = start < 0 ? -1 : Array.FindIndex(_type.Mro, Math.Min(start, _type.Mro.Length), one => one.Attributes?.Contains(name) == true);
-        if (owner < 0 || _depth > MaxDepth || _type.Mro[owner].Attributes!.Get(name).Ref is not FunctionObject function) return [];
+        object? member = owner < 0 ? null : _type.Mro[owner].Attributes!.Get(name).Ref;
+        if (_depth > MaxDepth || (member is PropertyObject property ? property.Setter.Ref : member) is not FunctionObject function) return [];
         if (!_known.TryAdd((owner, name), [])) return _known[(owner, name)];
         function = CallSignature.Unwrap(function);
         _depth++;
@@ -77,7 +78,8 @@ internal sealed class InitializerAnalysis
 
     private IEnumerable<string> Assigned(Expression? target, Method method) => target switch
     {
-        Expression.Attribute { Value: Expression.Name owner, Id: var name } when owner.Id == method.Self => [Mangle(name, method)],
+        Expression.Attribute { Value: Expression.Name owner, Id: var name } when owner.Id == method.Self =>
+            _type.FindUserMember(Mangle(name, method)).Ref is PropertyObject ? OfMethod(Mangle(name, method), 0) : [Mangle(name, method)],
         Expression.Tuple tuple => tuple.Items.SelectMany(item => Assigned(item, method)),
         Expression.List list => list.Items.SelectMany(item => Assigned(item, method)),
         Expression.Starred starred => Assigned(starred.Value, method),

@@ -49,7 +49,7 @@ internal sealed class MergedProgram
 
     public void Migrate((int Module, string Name)[] pending, Dictionary<string, Value> old)
     {
-        _migrations = new MigrationRunner(_machine, old, _link, _runner);
+        _migrations = new MigrationRunner(_machine, old, _link, _runner, _report);
         foreach ((int module, string name) in pending)
         {
             _migrations.Run(module, name);
@@ -61,13 +61,14 @@ internal sealed class MergedProgram
     }
 
     /// <summary>Checks the state, and moves it to an image without the old code that it does not reach.</summary>
-    public Machine Finish(VariableMerger variables, Structure structure)
+    public Machine Finish(VariableMerger variables, HeapMerge heaps, EffectReview effects)
     {
         HashSet<int> removed = [.. variables.Removed.Select(variable => variable.Slot)];
         HeldCall[] calls = [.. _request.Host.ListHeldCalls()];
         var retention = new Retention(Values);
         Check(retention, removed);
         foreach (HeldCall call in calls) CheckCall(call, retention, removed);
+        foreach ((Value callback, TupleObject arguments) in _link.HasSameCode ? [] : new ProgramLoop(_machine).TimedCallbacks) StateCheck.CheckCallback(callback, arguments.Count);
         retention.Complete();
         SetAside(variables, retention);
         // Old code that only a variable that was set aside reaches must work when the variable is back.
@@ -75,8 +76,11 @@ internal sealed class MergedProgram
         retention.Complete();
         _record.Retained.Clear();
         foreach ((int slot, Value origin, _) in variables.Removed.Where(variable => variable.Origin.IsBound && retention.Reached.Contains(variable.Slot)))
-            _record.Retained[_link.KeyOf(slot)] = origin.IsInteger ? structure.Digest(Values.Globals[slot]) : origin;
-        OldCodeReview.Run(Values, _parked.CallsOf(default), retention, _report);
+            _record.Retained[_link.KeyOf(slot)] = origin.IsInteger ? heaps.Structure.Digest(Values.Globals[slot]) : origin;
+        new WaitingCodeReview(Values, variables.ChangedConstants, _report).Run(_parked.CallsOf(default), retention.Walker.Objects);
+        new OldCodeReview(Values, heaps, _report).Run(retention);
+        effects.ReviewTimers(calls.Where(call => !call.IsNew), _link, variables.ChangedConstants);
+        WarnAboutDroppedFields(retention.Walker.Objects);
         return MoveTo(_link.Link(retention.Functions, retention.Globals, retention.Modules), slot => retention.Reached.Contains(slot) || slot < Values.Program.Own.Globals && !removed.Contains(slot));
     }
 
@@ -97,7 +101,7 @@ internal sealed class MergedProgram
         _parked.Visit(walker);
         foreach (TracebackEntry frame in _parked.CallsOf(default)) retention.Keep(Values.Program.Functions[frame.Function], canRun: true);
         var loop = new ProgramLoop(_machine);
-        if (loop.HasReady || loop.NextTimer is not null || EffectReview.CountTasks(loop) > 0) retention.KeepEventLoop();
+        if (loop.HasReady || loop.NextTimer is not null || loop.TaskCount > 0) retention.KeepEventLoop();
         check.CheckObjects(root => _parked.IsSuspended ? "<a local variable>" : "<a task or library module>", allowsRetained: true);
 
         walker.StopsAt = null;
@@ -115,6 +119,18 @@ internal sealed class MergedProgram
         StateCheck.CheckCall(call, live.PeekVariable(call.Function), Values.IsCallable(current) ? current : default);
     }
 
+    /// <summary>A migration can have moved the values, which cannot be observed.</summary>
+    private void WarnAboutDroppedFields(IReadOnlyList<HeapObject> objects)
+    {
+        if (_classes.DroppedFields.Count == 0 || _report.Migrations.Count > 0) return;
+        foreach (ClassObject type in objects.Select(item => item.Class).Where(_classes.DroppedFields.ContainsKey).Distinct())
+        {
+            _report.Warnings.Add($"the dataclass {type.Name} no longer has the field `{_classes.DroppedFields[type]}`"
+                + (_classes.NewFields.GetValueOrDefault(type) is [var added, ..] ? $", and existing objects get the default for `{added}`; to rename a field, copy it in a @migration"
+                    : "; existing objects keep the attribute, but do not compare or copy it"));
+        }
+    }
+
     /// <summary>State is never dropped silently. A changed variable that old code reaches stays in its slot until it no longer does.</summary>
     private void SetAside(VariableMerger variables, Retention retention)
     {
@@ -122,6 +138,8 @@ internal sealed class MergedProgram
         foreach ((int slot, Value origin, bool isNew) in variables.Removed)
         {
             string key = _link.KeyOf(slot);
+            if (retention.Reached.Contains(slot) && _migrations!.Read.Contains(key) && !origin.IsBoolean)
+                _report.Warnings.Add($"old code still uses `{_report.NameOf(key)}`, which a migration has converted; changes to the old and to the new variables do not reach each other");
             if (!Values.Globals[slot].IsBound || origin.IsBound && !_migrations!.Assigned.Contains(key)) continue;
             if (!retention.Reached.Contains(slot)) _record.SetAside[key] = Values.Globals[slot];
             else if (isNew && !_migrations!.Read.Contains(key)) _report.Warnings.Add($"the new version does not bind `{_report.NameOf(key)}`, which has changed; it is kept for old code, and then set aside");

@@ -8,7 +8,8 @@ namespace Iridium.Palladium.Upgrades;
 /// <param name="before">The variables before the upgrade, by <see cref="UpgradeLink.KeyOf"/>.</param>
 /// <param name="link">The two versions.</param>
 /// <param name="runner">Runs the code.</param>
-internal sealed class MigrationRunner(Machine machine, Dictionary<string, Value> before, UpgradeLink link, UpgradeRunner runner)
+/// <param name="report">Receives warnings.</param>
+internal sealed class MigrationRunner(Machine machine, Dictionary<string, Value> before, UpgradeLink link, UpgradeRunner runner, ReportBuilder report)
 {
     /// <summary>The keys of the variables that a migration has read since they were last assigned.</summary>
     public HashSet<string> Read { get; } = [];
@@ -47,6 +48,8 @@ internal sealed class MigrationRunner(Machine machine, Dictionary<string, Value>
             string key = link.KeyOf(slot);
             // An assignment of the initial value cannot be observed, so it is inferred from the code.
             if (ValueMachine.AreSame(globals[slot], values.Globals[slot]) && (before.ContainsKey(key) || !link.New.AssignedBy(module, name).Contains(slot))) continue;
+            if (link.New.Has(slot, SlotUse.PassedOn) && globals[slot].Ref is ListObject or HashTable or InstanceObject && globals[slot].Ref != values.Globals[slot].Ref)
+                report.Warnings.Add($"{name}() assigns `{report.NameOf(key)}`, but the top-level code has passed on its previous object, which imports, defaults and tables keep; change it in place instead");
             before[key] = values.Globals[slot];
             Read.Remove(key);
             Assigned.Add(key);

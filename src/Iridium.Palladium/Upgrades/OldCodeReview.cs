@@ -3,52 +3,83 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
 
-/// <summary>Reports where retained code waits, and where it no longer fits the new definitions.</summary>
-internal static class OldCodeReview
+/// <summary>Warns where retained code no longer fits the new definitions.</summary>
+/// <param name="machine">The merged machine.</param>
+/// <param name="heaps">The definitions of both versions.</param>
+/// <param name="report">Receives the findings.</param>
+internal sealed class OldCodeReview(ValueMachine machine, HeapMerge heaps, ReportBuilder report)
 {
-    /// <param name="machine">The merged machine.</param>
-    /// <param name="frames">The calls that a script is in.</param>
-    /// <param name="retention">What the state reaches.</param>
-    /// <param name="report">Receives the findings.</param>
-    public static void Run(ValueMachine machine, IEnumerable<TracebackEntry> frames, Retention retention, ReportBuilder report)
+    /// <summary>What a register was loaded with, and what the same name meant before the upgrade.</summary>
+    /// <param name="Self">1 for a method, which gets one more argument.</param>
+    private readonly record struct Operand(string Name, Value Value, Value Before, int Self = 0);
+
+    /// <summary>The type of an object in old code is not known, so a method is judged by its name.</summary>
+    private ILookup<string, Operand> Methods => field ??= (
+        from pair in heaps.Definitions.Classes
+        where !ClassChanges.IsOfLibrary(heaps.Live, pair.From)
+        from member in Structure.Named(pair.From.Attributes)
+        where member.Value.Ref is FunctionObject
+        select new Operand($"{pair.From.Name}.{member.Name}", pair.To.FindUserMember(member.Name), member.Value, Self: 1)).ToLookup(method => method.Name.Split('.')[^1]);
+
+    public void Run(Retention retention)
     {
-        if (retention.Runnable.Count == 0) return;
-        var suspended = retention.Walker.Objects.OfType<GeneratorObject>().Where(one => one is { IsCompleted: false, IsRunning: false })
-            .Select(one => new TracebackEntry(one.Body.Number, one.HasStarted ? Math.Max(0, one.Instruction - 1) : 0));
-        foreach ((int number, int instruction) in frames.Concat(suspended).Distinct())
+        foreach (FunctionBody function in retention.Runnable.Where(one => !one.Code.Retained!.Lines.IsLibrary).OrderBy(one => one.Number))
         {
-            FunctionBody function = machine.Program.Functions[number];
-            if (function.Code.Retained is { Lines.IsLibrary: false } source)
-                report.OldCode.Add(new WaitingCode(function.Code.QualifiedName, source.Lines.File, Math.Max(source.Lines.FirstLine, function.PositionOf(instruction).Line), source.Version));
+            foreach ((int index, string problem) in FindProblems(function))
+                report.Warnings.Add($"old code in {function.Code.QualifiedName}() at line {function.PositionOf(index).Line} of version {function.Code.Retained!.Version} {problem}");
         }
-        // Top-level code mentions every old function of its module, but has already defined them.
-        foreach (FunctionBody function in retention.Runnable.Where(one => !one.Code.Retained!.Lines.IsLibrary).OrderBy(one => one.Number)) Review(machine, function, report);
     }
 
-    private static void Review(ValueMachine machine, FunctionBody function, ReportBuilder report)
+    private static bool? IsAsync(Value callee) => callee.Ref is FunctionObject function ? CallSignature.Unwrap(function).Code.Kind.HasFlag(FunctionKind.Coroutine) : null;
+
+    private static string? FindProblem(Operand callee, int positional, string[] keywords)
     {
-        var loaded = new (Value Value, string Name)[256];
+        // If the old method does not fit either, the call is to another object's.
+        if (callee.Self > 0 && CallSignature.FindMismatch(callee.Before, positional + 1, keywords) is not null) return null;
+        return callee is { Self: > 0, Value.IsBound: false } ? $"calls {callee.Name}(), which no longer exists"
+            : CallSignature.FindMismatch(callee.Value, positional + callee.Self, keywords) is { } mismatch ? $"calls {callee.Name}() with arguments that no longer fit: {mismatch}"
+            : (IsAsync(callee.Before), IsAsync(callee.Value)) switch
+            {
+                (false, true) => $"calls {callee.Name}(), which is now async, and does not await it",
+                (true, false) => $"awaits {callee.Name}(), which is no longer async",
+                _ => null,
+            };
+    }
+
+    private IEnumerable<(int Index, string Problem)> FindProblems(FunctionBody function)
+    {
+        var loaded = new Operand[256];
         foreach ((int index, EncodedInstruction instruction) in EncodedInstruction.AllOf(function).Index())
         {
-            (Value Value, string Name) result = default;
-            if (instruction.Opcode == Opcode.Getglobal) result = (machine.Globals[instruction.D], machine.Program.Globals[instruction.D].Name);
-            else if (instruction.Opcode is Opcode.Getattr or Opcode.Method && machine.Program.Constants[instruction.D].String is { } name)
+            (Operand result, string? problem) = (default, null);
+            if (instruction.Opcode == Opcode.Getglobal)
             {
-                (Value owner, string ownerName) = loaded[instruction.B];
-                if (owner.Ref is ModuleObject { IsLibrary: false } module) result = (machine.FindInModule(module, name), $"{ownerName}.{name}");
-                else if (owner.Ref is ClassObject type && DefinitionMap.MembersOf(type) is not null && !name.StartsWith('_') && !machine.FindMember(type, name).IsBound && !machine.FindMember(type.Class, name).IsBound)
-                    Warn($"uses {ownerName}.{name}, which no longer exists");
+                Value before = heaps.Link.OldSlots[instruction.D].Select(slot => heaps.Live.Globals[slot]).FirstOrDefault(value => value.IsBound);
+                result = new Operand(heaps.Link.NameOf(instruction.D), machine.Globals[instruction.D], before);
             }
+            else if (instruction.Opcode is Opcode.Getattr or Opcode.Method && machine.Program.Constants[instruction.D].String is { } name)
+                (result, problem) = Load(loaded[instruction.B], name);
             else if (instruction.Opcode == Opcode.Callv)
             {
                 string[] keywords = instruction.D < 0 ? [] : [.. ((TupleObject)machine.Program.Constants[instruction.D].Ref!).Items.ToArray().Select(one => one.String!)];
-                if (CallSignature.FindMismatch(loaded[instruction.A].Value, instruction.B - keywords.Length, keywords) is { } mismatch)
-                    Warn($"calls {loaded[instruction.A].Name}() with arguments that no longer fit: {mismatch}");
+                (Operand callee, int positional) = (loaded[instruction.A], instruction.B - keywords.Length);
+                if (callee.Value.Ref is NativeFunction && callee.Name is "send" or "schedule" && positional > 0 && instruction.A < 255)
+                    (callee, positional, keywords) = (loaded[instruction.A + 1] with { Before = default }, positional - 1, [.. keywords.Except(["after", "at", "cron", "tz"])]);
+                problem = FindProblem(callee, positional, keywords);
             }
             loaded[instruction.A] = result;
-
-            void Warn(string problem) => report.Warnings.Add(
-                $"old code in {function.Code.QualifiedName}() at line {function.PositionOf(index).Line} of version {function.Code.Retained!.Version} {problem}");
+            if (problem is not null) yield return (index, problem);
         }
     }
+
+    private (Operand Member, string? Problem) Load(Operand owner, string name) => owner.Value.Ref switch
+    {
+        ModuleObject { IsLibrary: false } module => (new Operand(
+            $"{owner.Name}.{name}", machine.FindInModule(module, name), owner.Before.Ref is ModuleObject before ? heaps.Live.Globals.ElementAtOrDefault(heaps.Live.Program.SlotOf(before.Number, name)) : default), null),
+        ClassObject type when DefinitionMap.MembersOf(type) is not null && !name.StartsWith('_') && !machine.FindMember(type, name).IsBound && !machine.FindMember(type.Class, name).IsBound =>
+            (default, $"uses {owner.Name}.{name}, which no longer exists"),
+        InstanceObject instance => (Methods[name].FirstOrDefault(method => instance.Class.Mro.Any(type => method.Name == $"{type.Name}.{name}")), null),
+        null => (Methods[name].Take(2).ToArray() is [var only] ? only : default, null),
+        _ => default,
+    };
 }

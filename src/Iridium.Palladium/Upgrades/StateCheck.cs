@@ -23,6 +23,14 @@ internal sealed class StateCheck(ValueMachine machine, HeapWalker walker, ClassC
         }
     }
 
+    /// <summary>Checks a timer of the event loop, which holds its function itself. A function that is gone is kept for it.</summary>
+    public static void CheckCallback(Value callback, int arguments)
+    {
+        if (callback.Ref is BoundMethod method) (callback, arguments) = (method.Function, arguments + 1);
+        if (callback.Ref is FunctionObject function && CallSignature.FindMismatch(callback, arguments, []) is { } mismatch)
+            throw new UpgradeRejection($"The program has a timer for {function.QualifiedName}(), which does not accept its arguments: {mismatch}. Give new parameters defaults, and keep the old ones.");
+    }
+
     /// <summary>A call that the old version would not have accepted either fails when it is made, and does not stop the upgrade.</summary>
     /// <param name="call">A timer, schedule, watch or queued call.</param>
     /// <param name="old">The function that it would have called.</param>

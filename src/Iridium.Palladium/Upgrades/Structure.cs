@@ -120,6 +120,10 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
             case ListObject list:
                 _parts.AddRange(list.Items);
                 break;
+            // The order of a set's items depends on its history, which is no difference in content.
+            case SetObject set when Enumerable.Range(0, set.End).Where(set.IsAt).Select(set.KeyAt).ToArray() is var keys && keys.All(key => key.Ref is not HeapObject):
+                _parts.AddRange(keys.OrderBy(key => key.String, StringComparer.Ordinal).ThenBy(key => key.Bits));
+                break;
             case HashTable table:
                 for (int index = 0; index < table.End; index++)
                     if (table.IsAt(index)) _parts.AddRange(table.KeyAt(index), table is DictObject dict ? dict.ItemAt(index) : default);

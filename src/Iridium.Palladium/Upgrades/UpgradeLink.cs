@@ -16,7 +16,7 @@ internal sealed class UpgradeLink
 
     private const int MaxCached = 32;
 
-    private static readonly ConditionalWeakTable<VerifiedImage, ConcurrentDictionary<(string, int), UpgradeLink>> Known = [];
+    private static readonly ConditionalWeakTable<VerifiedImage, ConcurrentDictionary<(ProgramCode, int), UpgradeLink>> Known = [];
 
     private readonly ConcurrentDictionary<string, Relocation> _linked = [];
     private readonly UInt128[] _oldPrints, _newPrints;
@@ -70,7 +70,8 @@ internal sealed class UpgradeLink
     {
         var links = Known.GetOrCreateValue(version);
         if (links.Count > MaxCached) links.Clear();
-        return links.GetOrAdd((Convert.ToHexString(old.Hash.Span), oldVersion), _ => new UpgradeLink(old.Values!, version, oldVersion));
+        // Two loads of one image have distinct constants, which a relocation finds by identity. So the key is the object, not its hash.
+        return links.GetOrAdd((old.Values!, oldVersion), _ => new UpgradeLink(old.Values!, version, oldVersion));
     }
 
     public bool IsLibrary(int slot) => Working.To.Modules[Working.To.Globals[slot].Module].IsLibrary;

@@ -18,12 +18,15 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
     private const string Guards = "Put it under `if not upgrading():` or `if __name__ == \"__main__\":`.";
 
     private readonly List<VmEffect> _discarded = [];
+
+    /// <summary>The random numbers that the new top-level code got. The old one gets the same, so that only an edit makes the two differ.</summary>
+    private readonly Queue<HostReply> _random = [];
     private long _fuelEnd;
 
     public long FuelUsed { get; private set; }
 
-    /// <summary>Whether any code has read the clock or randomness since this was last reset.</summary>
-    public bool HasReadEntropy { get; set; }
+    /// <summary>Is called while a machine reads the clock or randomness.</summary>
+    public Action<ValueMachine>? EntropyObserver { get; set; }
 
     /// <summary>Changes the replies about the clock, to find the values that depend on it.</summary>
     public double ClockOffset { get; set; }
@@ -79,7 +82,7 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
 
     private void Finish(Machine machine, UpgradeStep step, string what)
     {
-        machine.Values!.IsUpgrading = true;
+        (machine.Values!.IsUpgrading, machine.Values.DrawingRandom) = (true, EntropyObserver);
         machine.Backstop = request.Machine.Backstop;
         while (true)
         {
@@ -114,8 +117,10 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
         if (pending.Kind == HostRequestKind.Line) throw Forbidden("reads input()");
         if (pending.Kind != HostRequestKind.Function)
         {
-            HasReadEntropy |= pending.Kind != HostRequestKind.Argument;
-            HostReply reply = request.Host.Read(pending);
+            if (pending.Kind != HostRequestKind.Argument) EntropyObserver?.Invoke(machine.Values!);
+            bool isRandom = pending.Kind == HostRequestKind.Random;
+            HostReply reply = isRandom && step == UpgradeStep.OldTopLevel && _random.TryDequeue(out HostReply? same) ? same : request.Host.Read(pending);
+            if (isRandom && step == UpgradeStep.TopLevel) _random.Enqueue(reply);
             machine.Reply(reply is HostReply.Milliseconds time ? new HostReply.Milliseconds(Math.Max(0, time.Value + ClockOffset)) : reply);
             return;
         }
@@ -130,6 +135,7 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
             HostCallRequest.Call other => $"calls {other.Function}() of the program '{other.Program}'",
             LoopRequest.StartCall other => $"calls {other.Function}() of the program '{other.Program}'",
             HostCallRequest.Sleep or LoopRequest.Wait or LoopRequest.Take => "sleeps or waits",
+            LoopRequest.Returned or LoopRequest.Failed { CallNumber: not 0 } => "runs a waiting call to its end",
             HostCallRequest.Start { Name: "" } => "calls start() without a name",
             _ => null,
         };

@@ -56,6 +56,19 @@ internal sealed class Upgrader
         }
     }
 
+    /// <summary>Does the work that depends only on the two images in advance. It is optional and thread-safe.</summary>
+    public static void Prepare(VerifiedImage old, VerifiedImage version, int oldVersionNumber)
+    {
+        try
+        {
+            if (old.Values is not null && version.Values is not null) UpgradeLink.Of(old, version, oldVersionNumber);
+        }
+        catch (Exception failure) when (failure is ImageException or InsufficientExecutionStackException || ValueInterpreter.IsNativeFault(failure))
+        {
+            // The upgrade meets the same failure, and reports it.
+        }
+    }
+
     /// <summary>Returns the names of a version's migrations, in the order in which they run.</summary>
     public static ImmutableArray<string> MigrationsOf(VerifiedImage version) =>
         version.Values is { } program ? [.. VersionFacts.Of(program).Migrations.Select(migration => migration.Name)] : [];
@@ -92,7 +105,7 @@ internal sealed class Upgrader
         Dictionary<string, Value> old = Structure.Named((DictObject)transfer.CopyOf(before)!).ToDictionary(entry => entry.Name, entry => entry.Value);
         program.Repair(transfer.Copies, [.. heaps.FreshObjects.OfType<HashTable>().Select(transfer.CopyOf).OfType<HeapObject>()]);
         program.Migrate(pending, old);
-        return program.Finish(variables, structure);
+        return program.Finish(variables, heaps, effects);
     }
 
     /// <summary>Lists the program's own variables for <c>old</c>.</summary>

@@ -24,8 +24,8 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
 
     public List<RemovedVariable> Removed { get; } = [];
 
-    /// <summary>The slots whose values come back after they were set aside or retained.</summary>
-    public HashSet<int> Returned { get; } = [];
+    /// <summary>The slots of the program's own constants that get another value.</summary>
+    public HashSet<int> ChangedConstants { get; } = [];
 
     /// <summary>The keys that this upgrade sets aside, because their names now stand for definitions.</summary>
     public List<string> Displaced { get; } = [];
@@ -68,6 +68,7 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
     {
         if (live.Ref is FunctionObject function && fresh.Ref is FunctionObject && IsOwner(slot) && heaps.Definitions.Find(function) is null) heaps.Definitions.Add(function, fresh);
         (string name, string before, string after) = (report.NameOf(slot), heaps.Baseline.Values.Globals[old] is { IsBound: true } initial ? heaps.Preview(initial) : "", heaps.Preview(fresh));
+        if (fresh.Ref is not (FunctionObject or ClassObject)) ChangedConstants.Add(slot);
         report.Changed.Add(before == after || before.Length == 0 ? name : $"{name} {before} -> {after}");
         if (Link.New.Has(slot, SlotUse.Mutated) || Link.Old.Has(old, SlotUse.Mutated))
             report.Warnings.Add($"the constant `{name}` changed, but a function assigns its items; instances where that has happened keep their own");
@@ -111,8 +112,8 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
         }
         if (!Link.New.Has(slot, SlotUse.Defined)) return;
         if (!live.IsBound || IsRetained(old)) report.Added.Add(report.Describe(slot, _initial[slot]));
-        else if (Link.HasChanged(slot) || live.Ref is FunctionObject function && _initial[slot].Ref is FunctionObject fresh
-            && !heaps.HasSameInitialValue((heaps.Baseline.Values.Globals[old].Ref as FunctionObject ?? function).Defaults, fresh.Defaults, _owners.ContainsKey))
+        else if (Link.HasChanged(slot) || heaps.Baseline.Values.Globals[old] is { IsBound: true } before && !heaps.Baseline.IsVolatile(old)
+            && !heaps.HasSameSurroundings(before, _initial[slot], _owners.ContainsKey))
             report.Changed.Add(report.Describe(slot, _initial[slot]));
         if (live.Ref is not (null or ClassObject) && heaps.Baseline.Values.Globals[old] is { IsBound: true } defined && !heaps.Baseline.CarriesNoState(live, defined))
             report.Warnings.Add($"the cache, counter or other values that {report.NameOf(slot)}() carries start again");
@@ -121,7 +122,10 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
     private void MergeVariable(int slot, int old, Value live)
     {
         Value fresh = _initial[slot];
-        bool returns = live.IsBound ? IsRetained(old) : record.SetAside.Remove(Link.KeyOf(slot), out live);
+        // A variable is also back if its name has stood for a definition or an import meanwhile.
+        Value setAside = default;
+        bool returns = (!live.IsBound || WasDefinition(slot, old)) && record.SetAside.Remove(Link.KeyOf(slot), out setAside);
+        if (returns) live = setAside;
         if (!live.IsBound)
         {
             // A function has deleted the variable.
@@ -129,14 +133,13 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
             else if (fresh.IsBound) report.Added.Add($"{report.NameOf(slot)} = {heaps.Preview(fresh)}");
             NoteNewValue(slot);
         }
-        else if (fresh.IsBound && old >= 0 && heaps.Live.Globals[old].IsBound && IsConstant(slot, old, live))
+        else if (fresh.IsBound && !returns && IsConstant(slot, old, live))
         {
             _constants.Add((slot, old));
             NoteNewValue(slot);
         }
         else
         {
-            if (returns) Returned.Add(slot);
             KeepState(slot, old, live);
             if (!Link.New.Has(slot, SlotUse.Defined | SlotUse.Imported)) report.Kept.Add(report.NameOf(slot));
             else if (Link.HasChanged(slot)) report.Warnings.Add($"{report.Describe(slot, live)} keeps its old code, because an upgrade does not run the statement that defines it");

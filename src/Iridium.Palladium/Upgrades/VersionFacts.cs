@@ -30,6 +30,9 @@ internal enum SlotUse
 
     /// <summary>A function assigns its items or calls a method that changes a collection.</summary>
     Mutated = 64,
+
+    /// <summary>Top-level code reads it, or imports it into another module.</summary>
+    PassedOn = 128,
 }
 
 /// <summary>What an image's code says about its variables and migrations, without running it. It is immutable and cached.</summary>
@@ -68,6 +71,9 @@ internal sealed class VersionFacts
     /// <summary>The attribute names that some function of the program assigns.</summary>
     public HashSet<string> AssignedAttributes { get; } = [];
 
+    /// <summary>Where the program's functions set timers, by the function that each timer calls.</summary>
+    public ILookup<string, TimerSite> TimerSites => field ??= TimerSite.FindAll(_program).ToLookup(site => site.Target);
+
     public static VersionFacts Of(ProgramCode program) => Known.GetValue(program, static program => new VersionFacts(program));
 
     /// <summary>Whether a slot holds a migration. Every call asks, so a program that does not mention the decorator is not analyzed.</summary>
@@ -86,6 +92,7 @@ internal sealed class VersionFacts
     public IReadOnlyList<int> AssignedBy(int module, string migration) => _assignedBy.GetValueOrDefault((module, migration)) ?? [];
 
     /// <summary>Returns the statement that defines a function, if the source is available.</summary>
+    /// <remarks>The accessors of a property share a name, and are told apart by their parameters.</remarks>
     public Statement.Function? FindDefinition(FunctionCode code)
     {
         if (code.Retained is not null || code.Module >= _program.Own.Modules) return null;
@@ -93,10 +100,22 @@ internal sealed class VersionFacts
         Statement? found = null;
         foreach (string name in code.QualifiedName.Split('.').Where(part => part != "<locals>"))
         {
-            found = Flatten(body).LastOrDefault(statement => NameOf(statement) == name);
+            Statement[] named = [.. Flatten(body).Where(statement => NameOf(statement) == name)];
+            found = named.LastOrDefault(statement => (statement as Statement.Function)?.Signature.Parameters.Length == code.Parameters.Length) ?? named.LastOrDefault();
             body = found switch { Statement.Class type => type.Body, Statement.Function function => function.Body, _ => [] };
         }
         return found as Statement.Function;
+    }
+
+    /// <summary>Returns the lines of the top-level assignment at a line, or of the <c>if</c> statement whose condition is there. For anything else, none.</summary>
+    public (int First, int Last) LinesGovernedBy(int module, int line)
+    {
+        if (_sources.ElementAtOrDefault(module) is not { } source) return (0, -1);
+        Statement? found = Flatten(source.Body, includesBlocks: true).LastOrDefault(statement => LinesOf(statement) is var (first, last) && first <= line && line <= last);
+        return found is Statement.Assignment or Statement.Annotation or Statement.Augmentation or Statement.If ? LinesOf(found) : (0, -1);
+
+        (int, int) LinesOf(Statement statement) => (source.Source.LineOf(statement.Span.Start),
+            source.Source.LineOf(Math.Max(statement.Span.Start, Flatten([statement], includesBlocks: true).Max(inner => inner.Span.End) - 1)));
     }
 
     /// <summary>Recognizes <c>@migration</c> and <c>@iridium.migration</c>, under any name.</summary>
@@ -111,16 +130,21 @@ internal sealed class VersionFacts
     private static string? NameOf(Statement statement) => (statement as Statement.Function)?.Name ?? (statement as Statement.Class)?.Name;
 
     /// <summary>Lists the statements of one scope, including those in its blocks.</summary>
-    private static IEnumerable<Statement> Flatten(IEnumerable<Statement> body) => body.SelectMany(statement => statement switch
+    /// <param name="body">The scope's statements.</param>
+    /// <param name="includesBlocks">Whether a statement with blocks is listed too, before their contents.</param>
+    private static IEnumerable<Statement> Flatten(IEnumerable<Statement> body, bool includesBlocks = false) => body.SelectMany(statement =>
+        BlocksOf(statement) is not { } inner ? [statement] : includesBlocks ? Flatten(inner, true).Prepend(statement) : Flatten(inner));
+
+    private static IEnumerable<Statement>? BlocksOf(Statement statement) => statement switch
     {
-        Statement.If branches => Flatten([.. branches.Branches.SelectMany(branch => branch.Body), .. branches.Else]),
-        Statement.Try guarded => Flatten([.. guarded.Body, .. guarded.Handlers.SelectMany(handler => handler.Body), .. guarded.Else, .. guarded.Finally]),
-        Statement.With with => Flatten(with.Body),
-        Statement.For loop => Flatten(loop.Body.Concat(loop.Else)),
-        Statement.While loop => Flatten(loop.Body.Concat(loop.Else)),
-        Statement.Match match => Flatten(match.Cases.SelectMany(one => one.Body)),
-        _ => [statement],
-    });
+        Statement.If branches => [.. branches.Branches.SelectMany(branch => branch.Body), .. branches.Else],
+        Statement.Try guarded => [.. guarded.Body, .. guarded.Handlers.SelectMany(handler => handler.Body), .. guarded.Else, .. guarded.Finally],
+        Statement.With with => with.Body,
+        Statement.For loop => loop.Body.Concat(loop.Else),
+        Statement.While loop => loop.Body.Concat(loop.Else),
+        Statement.Match match => match.Cases.SelectMany(one => one.Body),
+        _ => null,
+    };
 
     private static bool IsFinal(Expression hint) => hint switch
     {
@@ -149,7 +173,7 @@ internal sealed class VersionFacts
         (string imported, EncodedInstruction previous) = ("", default);
         foreach (EncodedInstruction instruction in EncodedInstruction.AllOf(main))
         {
-            if (instruction.KindOfD == OperandKind.Global) Note(instruction.D, instruction.Opcode == Opcode.Setglobal ? SlotUse.Bound | SlotUse.Used : SlotUse.Used);
+            if (instruction.KindOfD == OperandKind.Global) Note(instruction.D, instruction.Opcode == Opcode.Setglobal ? SlotUse.Bound | SlotUse.Used : SlotUse.Used | SlotUse.PassedOn);
             if (instruction.Opcode == Opcode.Import && _program.ModulesByName.TryGetValue(imported = TextOf(instruction), out int other)) ReadModule(other);
             else if (instruction.Opcode == Opcode.Prelude && TextOf(instruction) == "import_all") ReadStarImport(module, imported);
             else if (instruction.Opcode == Opcode.Setglobal && previous.Opcode is Opcode.Import or Opcode.Importfrom)
@@ -168,6 +192,7 @@ internal sealed class VersionFacts
     {
         Note(slot, SlotUse.Bound | SlotUse.Imported);
         _imports[slot] = (module, name);
+        Note(SourceOfImport(slot), SlotUse.PassedOn);
     }
 
     private void ReadStarImport(int module, string imported)

@@ -6,6 +6,9 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Whether the machine runs top-level code or a migration for an upgrade. It is not part of a snapshot.</summary>
     internal bool IsUpgrading { get; set; }
 
+    /// <summary>Lets an upgrade see where code draws from a random generator, which needs no request to the host once it is seeded.</summary>
+    internal Action<ValueMachine>? DrawingRandom { get; set; }
+
     /// <summary>Whether a call or top-level code has started and not ended.</summary>
     internal bool IsSuspended => Depth > 0 && Stopped is Execution.Stop.Waiting or Execution.Stop.OutOfFuel;
 

@@ -44,7 +44,10 @@ internal static class RandomModule
     }
 
     private static Native Seeded(Native code) => (ref NativeCall call) =>
-        Self(ref call).IsSeeded ? code(ref call) : RetriedCalls.After(ref call, "random_begin", 0);
+    {
+        call.Machine.DrawingRandom?.Invoke(call.Machine);
+        return Self(ref call).IsSeeded ? code(ref call) : RetriedCalls.After(ref call, "random_begin", 0);
+    };
 
     private static Value Seed(ref NativeCall call)
     {

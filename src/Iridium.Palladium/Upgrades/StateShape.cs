@@ -1,0 +1,78 @@
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Upgrades;
+
+/// <summary>
+/// Compares the types and keys in the state of two programs that run the same version and have had the same calls: one was upgraded after
+/// the calls, the other before them. A difference is data that the old code wrote and the new code would write in another form.
+/// </summary>
+internal sealed class StateShape
+{
+    private const int MaxSteps = 20_000;
+
+    private const int MaxDepth = 8;
+
+    private const int MaxFindings = 5;
+
+    private readonly HashSet<string> _literals;
+    private readonly HashSet<HeapObject> _seen = [];
+    private readonly List<string> _findings = [];
+    private int _steps;
+
+    private StateShape(ProgramCode program) => _literals = [.. program.Constants.Select(constant => constant.String).OfType<string>()];
+
+    /// <param name="upgraded">The program that ran the calls on the old code.</param>
+    /// <param name="replayed">The program that ran them on the new code.</param>
+    /// <returns>Warnings, which name no values and so are alike for all instances.</returns>
+    public static IReadOnlyList<string> Compare(ValueMachine upgraded, ValueMachine replayed)
+    {
+        var shape = new StateShape(replayed.Program);
+        // Both images begin with the version's own variables.
+        for (int slot = 0; slot < Math.Min(upgraded.Program.Own.Globals, replayed.Program.Own.Globals); slot++)
+        {
+            (string name, int module) = replayed.Program.Globals[slot];
+            if (replayed.Program.Modules[module] is { IsLibrary: false } owner)
+                shape.Compare(module == replayed.MainModuleNumber ? name : $"{owner.Name}.{name}", upgraded.Globals[slot], replayed.Globals[slot], depth: 0);
+        }
+        return [.. shape._findings.Distinct().Take(MaxFindings)];
+    }
+
+    private void Compare(string path, Value existing, Value written, int depth)
+    {
+        if (!existing.IsBound || !written.IsBound || existing.IsNone || written.IsNone || depth > MaxDepth || ++_steps > MaxSteps) return;
+        (string was, string now) = (Classes.Of(existing).Name, Classes.Of(written).Name);
+        if (was != now) _findings.Add($"`{path}` has the type {was} in existing instances, but the new code stores {now} there; convert it in a @migration");
+        if (was != now || written.Ref is not HeapObject item || !_seen.Add(item) || Structure.IsOfAsyncio(item) || Structure.IsEnumMember(item)) return;
+        switch (existing.Ref, item)
+        {
+            case (ListObject before, ListObject after) when before.Count == after.Count:
+                for (int index = after.Count - 1; index >= 0 && _steps < MaxSteps; index--) Compare($"{path}[...]", before[index], after[index], depth + 1);
+                break;
+            case (TupleObject before, TupleObject after) when before.Count != after.Count && path.EndsWith(']'):
+                _findings.Add($"`{path}` has {before.Count} items in existing instances, but the new code stores {after.Count}; convert it in a @migration");
+                break;
+            case (TupleObject before, TupleObject after) when before.Count == after.Count:
+                for (int index = 0; index < after.Count && _steps < MaxSteps; index++) Compare($"{path}[{index}]", before[index], after[index], depth + 1);
+                break;
+            case (DictObject before, DictObject after):
+                CompareEntries(path, before, after, depth);
+                break;
+            case (InstanceObject before, InstanceObject after):
+                foreach ((string name, Value part) in Structure.AttributesOf(after)) Compare($"{path}.{name}", before.GetAttribute(name), part, depth + 1);
+                break;
+        }
+    }
+
+    /// <summary>A key that the source spells out is a field of a record. Any other is data.</summary>
+    private void CompareEntries(string path, DictObject before, DictObject after, int depth)
+    {
+        var meter = Meter.Unlimited();
+        for (int index = 0; index < after.End && ++_steps < MaxSteps; index++)
+        {
+            if (!after.IsAt(index) || after.KeyAt(index) is not { Ref: not HeapObject } key) continue;
+            bool isField = key.String is { } name && _literals.Contains(name);
+            if (before.TryFind(meter, key, out int found) && found >= 0) Compare(isField ? $"{path}['{key.String}']" : $"{path}[...]", before.ItemAt(found), after.ItemAt(index), depth + 1);
+            else if (isField) _findings.Add($"`{path}` lacks the key '{key.String}' in existing instances, but the new code stores it; add it in a @migration");
+        }
+    }
+}

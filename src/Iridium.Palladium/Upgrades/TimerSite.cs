@@ -1,0 +1,38 @@
+using Iridium.Vm.Isa;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Upgrades;
+
+/// <summary>A call of <c>send</c> or <c>schedule</c> in a function of the program.</summary>
+/// <param name="Target">The name of the function that the timer calls.</param>
+/// <param name="Code">Equal for two calls that are written alike, in any two versions.</param>
+/// <param name="Reads">The slots that the enclosing function has read by then.</param>
+internal sealed record TimerSite(string Target, string Code, int[] Reads)
+{
+    private const int MaxInstructions = 200;
+
+    public static IEnumerable<TimerSite> FindAll(ProgramCode program)
+    {
+        foreach (FunctionBody function in program.Functions.Take(program.Own.Functions))
+        {
+            if (program.Modules[function.Code.Module].IsLibrary || function.Code.Kind.HasFlag(FunctionKind.Module)) continue;
+            EncodedInstruction[] code = EncodedInstruction.AllOf(function);
+            for (int start = 0; start + 1 < code.Length; start++)
+            {
+                if (code[start].Opcode is not (Opcode.Getglobal or Opcode.Method) || OperandOf(program, code[start]) is not ("send" or "schedule")
+                    || code[start + 1].Opcode != Opcode.Getglobal) continue;
+                EncodedInstruction[] arguments = [.. code.Skip(start + 1).Take(MaxInstructions).TakeWhile(one => one.Opcode is not (Opcode.Callv or Opcode.Callx) || one.A != code[start].A)];
+                yield return new TimerSite(
+                    OperandOf(program, arguments[0]), string.Join(' ', arguments.Select(one => $"{one.Opcode}:{OperandOf(program, one)}")),
+                    [.. code.Take(start + 1 + arguments.Length).Where(one => one.Opcode == Opcode.Getglobal).Select(one => one.D).Distinct()]);
+            }
+        }
+    }
+
+    private static string OperandOf(ProgramCode program, EncodedInstruction instruction) => instruction.KindOfD switch
+    {
+        OperandKind.Global => program.Globals[instruction.D].Name,
+        OperandKind.Constant => program.Constants[instruction.D].String ?? $"{program.Constants[instruction.D].Bits}",
+        _ => instruction.Opcode is Opcode.Int or Opcode.Addiv ? $"{instruction.D}" : "",
+    };
+}
