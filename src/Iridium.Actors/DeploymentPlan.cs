@@ -24,6 +24,9 @@ public sealed record DeploymentPlan(string Deployment, int FromVersion, int ToVe
     /// <summary>The first 100 of those.</summary>
     public ImmutableArray<UpgradeRejection> Rejections { get; init; } = [];
 
+    /// <summary>Why the top-level code fails in a new instance, whatever its key; otherwise null. It is run until its first request to the host.</summary>
+    public string? StartFailure { get; init; }
+
     /// <summary>What the upgrade changes, keeps and warns about.</summary>
     public ImmutableArray<PlanItem> Items { get; init; } = [];
 
@@ -45,10 +48,10 @@ public sealed record DeploymentPlan(string Deployment, int FromVersion, int ToVe
     /// <summary>Returns the plan as <c>iridium deploy</c> prints it. It contains values from programs, which are untrusted text.</summary>
     public string ToText()
     {
-        if (FromVersion == 0) return $"{Deployment}: new deployment";
         if (FromVersion == ToVersion) return $"{Deployment}: version {FromVersion} has this source already";
         CultureInfo culture = CultureInfo.InvariantCulture;
-        var text = new StringBuilder().Append(culture, $"{Deployment}: version {FromVersion} -> {ToVersion}, tried on {Tried:N0} of {Instances:N0} instances");
+        var text = new StringBuilder(FromVersion == 0 ? $"{Deployment}: new deployment"
+            : string.Create(culture, $"{Deployment}: version {FromVersion} -> {ToVersion}, tried on {Tried:N0} of {Instances:N0} instances"));
         foreach (PlanItem item in Items) text.Append(culture, $"\n  {LabelOf(item.Kind),-9} {Indent(item.Text)}");
         IGrouping<string, UpgradeRejection>[] reasons = [.. Rejections.GroupBy(rejection => rejection.Reason).Take(MaxShown)];
         foreach (IGrouping<string, UpgradeRejection> same in reasons)
@@ -57,6 +60,7 @@ public sealed record DeploymentPlan(string Deployment, int FromVersion, int ToVe
             text.Append(culture, $"\n  {"rejected",-9} {same.First().Program}{others}: {Indent(same.Key)}");
         }
         if (Rejected - reasons.Sum(same => same.Count()) is > 0 and var unlisted) text.Append(culture, $"\n  {"rejected",-9} {unlisted:N0} more");
+        if (StartFailure is not null) text.Append(culture, $"\n  {"rejected",-9} a new instance: {Indent(StartFailure)}");
         if (ReplayedCalls == 0) return text.ToString();
         string?[] counts =
         [

@@ -62,7 +62,7 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
     public async Task<DeploymentPlan> PlanAsync(Candidate candidate, DeployOptions options, CancellationToken cancellationToken)
     {
         int from = candidate.Current?.Latest.Version ?? 0;
-        if (from == 0 || candidate.IsUnchanged) return new DeploymentPlan(name, from, Math.Max(1, from));
+        if (candidate.IsUnchanged) return new DeploymentPlan(name, from, from);
         await CheckMigrationsAsync(candidate, cancellationToken).ConfigureAwait(false);
         return await new Planner(tenant, context, node, store, candidate, options).RunAsync(cancellationToken).ConfigureAwait(false);
     }
@@ -71,13 +71,15 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
     {
         if (candidate.IsUnchanged) return await SetCanaryAsync(candidate.Current!.Latest, options.CanaryPercent, cancellationToken).ConfigureAwait(false);
         DeploymentPlan? plan = null;
-        if (candidate.Current is not null && options.SkipPlan) await CheckMigrationsAsync(candidate, cancellationToken).ConfigureAwait(false);
-        else if (candidate.Current is not null) plan = await PlanAsync(candidate, options, cancellationToken).ConfigureAwait(false);
+        if (options.SkipPlan) await CheckMigrationsAsync(candidate, cancellationToken).ConfigureAwait(false);
+        else plan = await PlanAsync(candidate, options, cancellationToken).ConfigureAwait(false);
         if (plan is { Rejections: [var first, ..] } && !options.Force)
         {
             throw new DeploymentRejectedException(
                 $"{plan.Rejected:N0} of {plan.Tried:N0} instances would reject version {plan.ToVersion} of '{name}', so nothing was deployed. {first.Program}: {first.Reason}", plan);
         }
+        if (plan is { StartFailure: { } failure } && !options.Force)
+            throw new DeploymentRejectedException($"A new instance of '{name}' could not start, so nothing was deployed. {failure}", plan);
         Template template = candidate.Template;
         var record = new DeploymentRecord(
             tenant, name, template.Version, await node.Catalog.PutAsync(template, candidate.Image).ConfigureAwait(false), new BlobHash(template.Image), node.Clock.Now)
@@ -87,7 +89,7 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
         cancellationToken.ThrowIfCancellationRequested();
         if (!await store.AddDeploymentAsync(record).ConfigureAwait(false)) return await OnOvertakenAsync(record, template, cancellationToken).ConfigureAwait(false);
         if (record.Version > 1) await AnnounceAsync(cancellationToken).ConfigureAwait(false);
-        return await DescribeAsync(node, record).ConfigureAwait(false) with { IsNew = true, Plan = plan };
+        return await DescribeAsync(node, record).ConfigureAwait(false) with { IsNew = true, Plan = record.Version > 1 ? plan : null };
     }
 
     /// <summary>Resizes or promotes a canary. It announces the version even if nothing changes, because an earlier attempt may have failed before it did.</summary>
@@ -167,8 +169,8 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
     /// <summary>An instance that is behind goes straight to the latest version, so that must still have the migrations which it has not run.</summary>
     private async Task CheckMigrationsAsync(Candidate candidate, CancellationToken cancellationToken)
     {
-        if (candidate.Template.RolledBackTo > 0) return;
-        Template stable = await node.Catalog.GetTemplateAsync(candidate.Current!.Stable.Template.Hex).ConfigureAwait(false);
+        if (candidate.Current is null || candidate.Template.RolledBackTo > 0) return;
+        Template stable = await node.Catalog.GetTemplateAsync(candidate.Current.Stable.Template.Hex).ConfigureAwait(false);
         string[] dropped = [.. candidate.Previous!.Template.Migrations.Union(stable.Migrations).Except(candidate.Template.Migrations)];
         if (dropped.Length == 0) return;
         foreach (int version in await store.ListUsedVersionsAsync(tenant, name).WaitAsync(cancellationToken).ConfigureAwait(false))

@@ -26,11 +26,32 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
 
     public long Fuel { get; set; }
 
-    public void Add(ProgramId program, UpgradeOutcome outcome)
+    public long Rejected => _rejected;
+
+    public long FuelOfRejections { get; private set; }
+
+    /// <inheritdoc cref="DeploymentPlan.StartFailure"/>
+    public string? StartFailure { get; set; }
+
+    /// <summary>Tries the upgrade on a copy of one instance, and replays this many of its calls.</summary>
+    public void Try(UpgradeTrial trial, InstanceHistory history, int calls)
+    {
+        if (history.Latest is not { } latest) return;
+        UpgradeOutcome? outcome = trial.Upgrade(latest.Snapshot, latest.Entries);
+        if (outcome is null) Skip(history.Context.Id, "It is not waiting at a point where it can be upgraded.");
+        else Add(history.Context.Id, outcome);
+        if (outcome is not { Rejection: null } || calls == 0 || history.Context.Template.ProgramKind != ProgramKind.Service) return;
+        InstanceHistory.Span recent = history.Recent(calls);
+        Add(trial.ReplayCalls(recent.Snapshot, recent.Entries, calls));
+        Add(PlanItemKind.Warning, trial.Warnings);
+    }
+
+    private void Add(ProgramId program, UpgradeOutcome outcome)
     {
         _tried++;
         if (outcome.Rejection is { } reason)
         {
+            FuelOfRejections += outcome.Fuel;
             if (_rejected++ < MaxListed) _rejections.Add(new UpgradeRejection(program.Name, outcome.Version, reason));
             return;
         }
@@ -44,7 +65,7 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
         foreach (WaitingCode place in report.OldCode.Distinct()) _waiting[place] = _waiting.GetValueOrDefault(place) + 1;
     }
 
-    public void Add((int Calls, List<ReplayDifference> Differences) replay)
+    private void Add((int Calls, List<ReplayDifference> Differences) replay)
     {
         (_replayed, _different) = (_replayed + replay.Calls, _different + replay.Differences.Count);
         foreach (ReplayDifference difference in replay.Differences)
@@ -59,11 +80,11 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
 
     public DeploymentPlan Build()
     {
-        (Template previous, Template next) = (candidate.Previous!.Template, candidate.Template);
+        (Template previous, Template next) = (candidate.Previous?.Template ?? new Template(), candidate.Template);
         return new DeploymentPlan(next.Deployment, previous.Version, next.Version)
         {
-            Instances = instances, Tried = _tried, Rejected = _rejected, Rejections = [.. _rejections], Items = [.. Items(), .. Warnings()],
-            NewMigrations = [.. next.Migrations.Except(previous.Migrations)], ReplayedCalls = _replayed, DifferentCalls = _different, Fuel = Fuel,
+            Instances = instances, Tried = _tried, Rejected = _rejected, StartFailure = StartFailure, Rejections = [.. _rejections], Items = [.. Items(), .. Warnings()],
+            NewMigrations = previous.Version == 0 ? [] : [.. next.Migrations.Except(previous.Migrations)], ReplayedCalls = _replayed, DifferentCalls = _different, Fuel = Fuel,
             Differences = [.. _differences.Values.SelectMany(same => same.Index()).OrderBy(one => one.Index).Take(MaxListed).Select(one => one.Item)],
         };
     }

@@ -13,6 +13,9 @@ internal sealed class Planner(string tenant, ClientContext context, NodeServices
     /// <summary>The catalog rows of each version that a sample is drawn from.</summary>
     private const int MaxCandidates = 5000;
 
+    /// <summary>The heaps that a trial holds at once: the copy, the merged one, the upgraded one, and the replay's.</summary>
+    private const int CopiesPerTrial = 4;
+
     /// <summary>A copy takes as much memory as its program, and a core. All plans of a process take turns, one instance at a time.</summary>
     private static readonly SemaphoreSlim Turn = new(1);
 
@@ -26,31 +29,73 @@ internal sealed class Planner(string tenant, ClientContext context, NodeServices
         IReadOnlyList<VersionUsage> versions = await store.CountInstancesAsync(tenant, Name, 0).WaitAsync(cancellationToken).ConfigureAwait(false);
         var plan = new PlanBuilder(candidate, versions.Sum(version => version.Instances));
         (long completed, long total) = (0, Math.Min(options.PlanInstances, plan.Instances));
-        await foreach (ProgramRecord program in PickAsync(versions, cancellationToken).ConfigureAwait(false))
+        RecordedLimits limits = (await node.Tenants.GetAsync(tenant).ConfigureAwait(false)).ProgramLimits;
+        try
         {
-            Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
-            CallAdmission.Check(owner);
-            if (owner.FuelRate?.Delay is { Ticks: > 0 } delay) await Task.Delay(delay, cancellationToken).ConfigureAwait(false);
-            long before = plan.Fuel;
-            await Turn.WaitAsync(cancellationToken).ConfigureAwait(false);
-            try
+            await foreach (ProgramRecord program in PickAsync(versions, cancellationToken).ConfigureAwait(false))
             {
-                await TryAsync(program, plan, cancellationToken).ConfigureAwait(false);
+                try
+                {
+                    await WithinLimitsAsync(plan, CopiesPerTrial * program.State.MemoryBytes, () => TryAsync(program, plan, cancellationToken), cancellationToken).ConfigureAwait(false);
+                }
+                catch (Exception unreadable) when (unreadable is InvalidDataException or ReplayDivergenceException or IridiumTimeoutException)
+                {
+                    plan.Skip(program.Id, unreadable.Message);
+                }
+                options.Progress?.Report(new RolloutProgress(++completed, total));
+                // An endless top level or migration would take a call's fuel from every copy, only to say the same again.
+                if (plan.FuelOfRejections >= limits.CallFuel) break;
             }
-            catch (Exception unreadable) when (unreadable is InvalidDataException or ReplayDivergenceException or IridiumTimeoutException)
-            {
-                plan.Skip(program.Id, unreadable.Message);
-            }
-            finally
-            {
-                Turn.Release();
-                owner.FuelRate?.Spend(plan.Fuel - before);
-                if (cancellationToken.IsCancellationRequested) await store.AddUsageAsync(tenant, 0, plan.Fuel).ConfigureAwait(false);
-            }
-            options.Progress?.Report(new RolloutProgress(++completed, total));
+            if (plan.Rejected == 0 && candidate.Template.ProgramKind == ProgramKind.Service)
+                await WithinLimitsAsync(plan, bytes: null, () => TryNewInstanceAsync(plan, limits, cancellationToken), cancellationToken).ConfigureAwait(false);
         }
-        if (plan.Fuel > 0) await store.AddUsageAsync(tenant, 0, plan.Fuel).ConfigureAwait(false);
+        finally
+        {
+            if (plan.Fuel > 0) await store.AddUsageAsync(tenant, 0, plan.Fuel).ConfigureAwait(false);
+        }
         return plan.Build();
+    }
+
+    /// <summary>Runs a trial when the tenant has the fuel and the memory for it, as an instance would.</summary>
+    /// <param name="bytes">Null for a new instance, so that a deploy does not wait for the memory that programs hold. Only one runs at a time.</param>
+    private async Task WithinLimitsAsync(PlanBuilder plan, long? bytes, Func<Task> trial, CancellationToken cancellationToken)
+    {
+        Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
+        CallAdmission.Check(owner);
+        if (owner.FuelRate?.Delay is { Ticks: > 0 } delay) await Task.Delay(delay, cancellationToken).ConfigureAwait(false);
+        var granted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var memory = new MemoryBudget.Reservation(owner.Memory, isDurable: true, _ => granted.TrySetResult()) { IsCopy = true };
+        (long before, bool hasTurn) = (plan.Fuel, false);
+        try
+        {
+            if (bytes is { } wanted && !node.Memory.TryAdmit(memory, wanted)) await granted.Task.WaitAsync(context.Options.Limits.CallTimeout, cancellationToken).ConfigureAwait(false);
+            hasTurn = await Turn.WaitAsync(Timeout.Infinite, cancellationToken).ConfigureAwait(false);
+            await trial().ConfigureAwait(false);
+        }
+        catch (TimeoutException) when (!hasTurn)
+        {
+            throw new DeploymentRejectedException($"The plan for '{Name}' got no memory for its copies, so nothing was deployed. Raise the tenant's or the node's limit, or skip the plan.");
+        }
+        finally
+        {
+            if (hasTurn) Turn.Release();
+            node.Memory.Release(memory);
+            owner.FuelRate?.Spend(plan.Fuel - before);
+        }
+    }
+
+    private async Task TryNewInstanceAsync(PlanBuilder plan, RecordedLimits limits, CancellationToken cancellationToken)
+    {
+        var program = new ProgramContext(new ProgramId(tenant, Name), candidate.Template, candidate.Code.Image, node.Host, node.Options);
+        var trial = new UpgradeTrial(program, new UpgradeOffer(candidate.Code, []), node.Engine, node.Clock.Now, cancellationToken);
+        try
+        {
+            plan.StartFailure = await Task.Run(() => trial.Initialize(limits), cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            plan.Fuel += trial.Fuel;
+        }
     }
 
     private IAsyncEnumerable<ProgramRecord> PickAsync(IReadOnlyList<VersionUsage> versions, CancellationToken cancellationToken)
@@ -73,20 +118,11 @@ internal sealed class Planner(string tenant, ClientContext context, NodeServices
         else if (await node.Outbox.SendAsync(program.Id, new CopyState(), context.Options.Limits.CallTimeout, cancellationToken).ConfigureAwait(false) is StateCopied copied)
             history = await InstanceHistory.OfAsync(node, program, new StoredHistory([new StoredEntry(0, default, copied.Snapshot)], [])).ConfigureAwait(false);
         else return;
-        if (history.Latest is not { } latest) return;
         UpgradeOffer offer = await UpgradeSource.OfferAsync(node, program.Id, candidate.Code).ConfigureAwait(false);
         var trial = new UpgradeTrial(history.Context, offer, node.Engine, node.Clock.Now, cancellationToken);
         try
         {
-            await Task.Run(() =>
-            {
-                UpgradeOutcome? outcome = trial.Upgrade(latest.Snapshot, latest.Entries);
-                if (outcome is null) plan.Skip(program.Id, "It is not waiting at a point where it can be upgraded.");
-                else plan.Add(program.Id, outcome);
-                if (outcome is not { Rejection: null } || options.ReplayCalls == 0 || program.Origin.Kind != ProgramKind.Service) return;
-                InstanceHistory.Span recent = history.Recent(options.ReplayCalls);
-                plan.Add(trial.ReplayCalls(recent.Snapshot, recent.Entries, options.ReplayCalls));
-            }, cancellationToken).ConfigureAwait(false);
+            await Task.Run(() => plan.Try(trial, history, options.ReplayCalls), cancellationToken).ConfigureAwait(false);
         }
         finally
         {

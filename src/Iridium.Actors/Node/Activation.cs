@@ -24,6 +24,9 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
     /// <summary>The VmActor replaces it after an upgrade.</summary>
     public Template Template { get; set; } = Template;
 
+    /// <inheritdoc cref="Template"/>
+    public VerifiedImage? Image { get; set; } = Image;
+
     /// <summary>The latest version that the program has been offered.</summary>
     public UpgradeOffer? Upgrade => Volatile.Read(ref _upgrade);
 

@@ -71,6 +71,9 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
     {
         public long Bytes { get; internal set; }
 
+        /// <summary>Whether it is for a plan's copy, which is not an activation.</summary>
+        public bool IsCopy { get; init; }
+
         internal Account Tenant => tenant;
 
         internal bool IsDurable => isDurable;
@@ -153,7 +156,7 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
             if (_admitted.Remove(reservation))
             {
                 reservation.Tenant.Programs--;
-                Telemetry.ActivePrograms.Add(-1);
+                if (!reservation.IsCopy) Telemetry.ActivePrograms.Add(-1);
             }
             else if (!wasWaiting) return;
             if (!reservation.IsDurable) _inMemoryPrograms--;
@@ -199,8 +202,11 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
         if (!isNew) return true;
         _admitted.Add(reservation);
         reservation.Tenant.Programs++;
-        Telemetry.Activations.Add(1);
-        Telemetry.ActivePrograms.Add(1);
+        if (!reservation.IsCopy)
+        {
+            Telemetry.Activations.Add(1);
+            Telemetry.ActivePrograms.Add(1);
+        }
         Resize(reservation, reservation.Wanted);
         (reservation.Wanted, reservation.AdmittedAt) = (0, Now);
         return true;

@@ -38,7 +38,7 @@ internal sealed class UpgradeDriver(ProgramRuntime runtime, Activation activatio
         activation.Tenant.FuelRate?.Spend(outcome.Fuel);
         Telemetry.RecordUpgrade(activation.Id.Tenant, activation.Template.Deployment, outcome.Rejection is null, began);
         if (outcome.Rejection is { } reason) node.Logger.UpgradeRejected(activation.Id.Tenant, activation.Id.Name, outcome.Version, Log.Escape(reason));
-        else activation.Template = outcome.Code!.Template;
+        else (activation.Template, activation.Image) = outcome.Code!;
         activation.Description = activation.Description with
         {
             Version = activation.Template.Version, File = activation.Template.File,

@@ -1,5 +1,6 @@
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Runtime;
+using Iridium.Palladium.Upgrades;
 
 namespace Iridium.Actors.Node;
 
@@ -38,6 +39,8 @@ internal static class UpgradeSource
             {
                 Activation activation = child.Activation;
                 if (await FindAsync(node, activation.Id, deployment.Key.Name, activation.Template.Version).ConfigureAwait(false) is not { } offer) return;
+                // The program keeps serving meanwhile, so this is not part of its pause.
+                if (activation.Image is { } image) Upgrader.Prepare(image, offer.Target.Image, activation.Template.Version);
                 activation.Offer(offer);
                 child.Actor.Tell(new ProgramDriver.UpgradeOffered(), Akka.Actor.ActorRefs.NoSender);
             }).ConfigureAwait(false);

@@ -82,6 +82,7 @@ internal sealed class CallRunner
         if (_inbox.First is not { } call) return;
         _host.Cancel();
         current.Skip();
+        _host.Confirm();
         _output.SkipStored();
         RequireSnapshot();
         Finish(current, _inbox.Dequeue(), Skipped(call.Function));

@@ -20,6 +20,12 @@ internal sealed class DeduplicationTable
 
     private const int SenderBytes = 200;
 
+    /// <summary>A sender acknowledges nothing beyond a call that it still waits for. Its results that are older than this are given up.</summary>
+    private const long MaxUnacknowledgedMilliseconds = 60_000;
+
+    /// <summary>The same beyond this number.</summary>
+    private const int MaxUnacknowledged = 10_000;
+
     private readonly Dictionary<long, SenderState> _senders;
     private readonly Func<IEnumerable<long>>? _waiting;
 
@@ -50,6 +56,16 @@ internal sealed class DeduplicationTable
             sender.Results.RemoveAt(0);
             Bytes -= oldest.Size;
         }
+    }
+
+    /// <summary>Removes the sender's oldest result if a long call holds back its acknowledgement. The store must keep it instead.</summary>
+    public CallResult? TakeOverdue(long id)
+    {
+        if (_senders.GetValueOrDefault(id) is not { Results: [{ } oldest, ..] } sender
+            || (sender.At - oldest.At < MaxUnacknowledgedMilliseconds && sender.Results.Count <= MaxUnacknowledged)) return null;
+        sender.Results.RemoveAt(0);
+        Bytes -= oldest.Size;
+        return oldest;
     }
 
     /// <param name="now">Unix milliseconds. A sender does not count as silent for the time in which it waited.</param>

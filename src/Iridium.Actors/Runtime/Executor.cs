@@ -130,7 +130,7 @@ internal sealed class Executor : IExecutionState
         if (Kind == ProgramKind.Service && current.TryFinish() is { } result)
         {
             if (result.FailureKind == FailureKind.Limit && current.Calls!.WasUndone) _host.Undo(current);
-            _host.Operations.Confirm();
+            _host.Confirm();
             Service.Finish(current, result);
             // Undoing a call takes time but no fuel, so the turn ends.
             if (result.FailureKind == FailureKind.Limit) fuel = 0;

@@ -18,7 +18,9 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
 
     private readonly ProgramId _id = context.Id;
     private readonly LoopState? _restoredLoop = snapshot.Loop;
+    private readonly List<ScheduledCall> _cancelledTimers = [.. snapshot.CancelledTimers];
     private HostCallRequest? _request;
+    private bool _endsInStep = snapshot.EndsInStep;
     private long _endsAfterTask = snapshot.Loop?.EndsAfterTask ?? 0;
     private bool _ends = snapshot.EndsAfterCall;
 
@@ -67,7 +69,7 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
             HostCallRequest.Me or HostCallRequest.Info => AnswerWithoutEffect(request),
             HostCallRequest.Sleep sleep => Block(machine, request, new PendingHostCall { Deadline = log.Clock.After(sleep.Duration) }),
             HostCallRequest.Send send => Send(machine, send, limits),
-            HostCallRequest.CancelTimer cancel => Timers.Cancel(cancel, CallOf(machine)),
+            HostCallRequest.CancelTimer cancel => Timers.Cancel(cancel, CallOf(machine), IsService && cancel.Number <= machine.HostCallsBefore ? _cancelledTimers : null),
             HostCallRequest.Call call => Call(machine, call, limits),
             LoopRequest ofLoop => Serve(machine, ofLoop, limits),
             HostCallRequest.Watch { Program: null } when !IsService => NotCallable("watch"),
@@ -169,13 +171,26 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
     {
         Operations.Undo(machine.HostCallsBefore);
         foreach (ScheduledCall timer in Schedule.Timers.Where(timer => timer.Number > machine.HostCallsBefore).ToArray()) Schedule.RemoveTimer(timer.Number);
+        foreach (Call fired in inbox.Queued.Where(call => call.Timer > machine.HostCallsBefore).ToArray()) inbox.Remove(fired);
+        foreach (ScheduledCall timer in _cancelledTimers) Timers.Reinstate(timer);
+        if (_endsInStep) (_ends, _endsAfterTask) = (false, 0);
+        Confirm();
+    }
+
+    /// <summary>The running call or step can no longer be undone.</summary>
+    public void Confirm()
+    {
+        Operations.Confirm();
+        _cancelledTimers.Clear();
+        _endsInStep = false;
     }
 
     public void Save(ProgramSnapshot saved)
     {
         Schedule.Save(saved);
         Operations.Save(saved);
-        (saved.Pending, saved.EndsAfterCall) = (Pending, _ends);
+        (saved.Pending, saved.EndsAfterCall, saved.EndsInStep) = (Pending, _ends, _endsInStep);
+        saved.CancelledTimers.AddRange(_cancelledTimers);
         if (_endsAfterTask != 0) (saved.Loop ??= new LoopState()).EndsAfterTask = _endsAfterTask;
     }
 
@@ -208,10 +223,10 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
     {
         switch (request)
         {
-            case LoopRequest.StartCall call when Validate(call.Program, call.Function) is { } invalid:
+            case LoopRequest.StartCall call when (Validate(call.Program, call.Function) ?? FindDeadlock(AwaitingChain(machine), call.Program)) is { } invalid:
                 return invalid;
             case LoopRequest.StartCall or LoopRequest.StartFunction:
-                return Operations.Start(machine, request, limits, TraceParentOf(machine), Acknowledged);
+                return Operations.Start(machine, request, limits, TraceParentOf(machine), Acknowledged, AwaitingChain(machine));
             case LoopRequest.Wait when Operations.NextResult is { } result:
                 return HostResultData.OfNumber(result.Number);
             case LoopRequest.Wait { Timeout: null } when Operations.Count == 0:
@@ -229,7 +244,7 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
                 break;
             case LoopRequest.Checkpoint:
                 machine.Checkpoint();
-                Operations.Confirm();
+                Confirm();
                 break;
         }
         return HostResultData.None;
@@ -258,7 +273,7 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
 
     private HostResultData EndAfterCall(ProgramMachine machine)
     {
-        (_ends, _endsAfterTask) = (true, machine.Calls!.Loop.CurrentCall);
+        (_endsInStep, _ends, _endsAfterTask) = (_endsInStep || !_ends, true, machine.Calls!.Loop.CurrentCall);
         return HostResultData.None;
     }
 
@@ -289,17 +304,25 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
 
     private HostResultData? Call(ProgramMachine machine, HostCallRequest.Call call, RecordedLimits limits)
     {
-        if (Validate(call.Program, call.Function) is { } invalid) return invalid;
-        string[] chain = Chain(machine);
-        if (chain.Contains(call.Program))
-            return HostResultData.Error("RuntimeError", $"deadlock: {call.Program} waits for itself: {string.Join(" > ", chain)} > {call.Program}");
+        if ((Validate(call.Program, call.Function) ?? FindDeadlock(Chain(machine), call.Program)) is { } invalid) return invalid;
         return Block(machine, call, new PendingHostCall
         {
             Deadline = log.Clock.After(TimeSpan.FromMilliseconds(limits.CallTimeout)), Message = Schedule.NextMessageNumber(),
         });
     }
 
-    private string[] Chain(ProgramMachine machine) => IsService ? [.. CallOf(machine)?.Chain ?? [], _id.Name] : [];
+    private static HostResultData? FindDeadlock(string[] chain, string program) => chain.Contains(program)
+        ? HostResultData.Error("RuntimeError", $"deadlock: {program} waits for itself: {string.Join(" > ", chain)} > {program}") : null;
+
+    /// <summary>The programs that cannot continue before a blocking call returns.</summary>
+    private string[] Chain(ProgramMachine machine) => IsService ? [.. BlockedCallers(machine), _id.Name] : [];
+
+    /// <summary>The same for an awaited call, which blocks this program only if <c>asyncio.run</c> waits for it.</summary>
+    private string[] AwaitingChain(ProgramMachine machine) => machine.Calls!.Loop.IsInMainTask ? Chain(machine) : machine.Calls.Loop.IsInTaskOfCall ? BlockedCallers(machine) : [];
+
+    /// <remarks>A task can outlive the timeout of its caller, who then no longer waits for it.</remarks>
+    private string[] BlockedCallers(ProgramMachine machine) => CallOf(machine) is { Chain.Count: > 0 } call
+        && (machine.IsInPlainCall || log.Clock.Now.ToUnixTimeMilliseconds() - call.At < machine.CallTimeout) ? [.. call.Chain] : [];
 
     private HostResultData? Block(ProgramMachine machine, HostCallRequest request, PendingHostCall pending)
     {

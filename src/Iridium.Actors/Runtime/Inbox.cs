@@ -86,6 +86,7 @@ internal sealed class Inbox
     public void Accept(Call call)
     {
         Senders.Accept(call.Sender, call.Number, call.Acknowledged, call.At);
+        while (Senders.TakeOverdue(call.Sender) is { } overdue) Store(CallKey.Of(call.Sender, overdue.Number, null), overdue);
         Track(call);
     }
 

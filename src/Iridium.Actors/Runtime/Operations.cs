@@ -58,8 +58,9 @@ internal sealed class Operations
 
     /// <summary>Starts a host function or a call to another program.</summary>
     /// <param name="acknowledged">The lowest number whose result a blocking call may still need.</param>
+    /// <param name="chain">The programs that are blocked on it.</param>
     /// <returns>The reply to the machine: the operation's number, or an error.</returns>
-    public HostResultData Start(ProgramMachine machine, LoopRequest request, RecordedLimits limits, string? traceParent, long acknowledged)
+    public HostResultData Start(ProgramMachine machine, LoopRequest request, RecordedLimits limits, string? traceParent, long acknowledged, string[] chain)
     {
         if (Count >= limits.MaxHostCalls)
             return HostResultData.LimitExceeded($"the program has {limits.MaxHostCalls:N0} host calls in flight, which is its limit (iridium.limits.max-host-calls-in-flight)");
@@ -70,6 +71,7 @@ internal sealed class Operations
         {
             (operation.Program, operation.Function, operation.Arguments) = (call.Program, call.Function, call.Arguments.ToByteString());
             operation.Message = _schedule.NextMessageNumber();
+            operation.Chain.AddRange(chain);
         }
         else if (request is LoopRequest.StartFunction function)
         {
@@ -114,6 +116,7 @@ internal sealed class Operations
         var invoke = new Invoke(operation.Function, operation.Arguments.ToArrayWithoutCopy(), CallMode.Call)
         {
             TraceParent = operation.TraceParent is "" ? null : operation.TraceParent,
+            Chain = operation.Chain.Count > 0 ? [.. operation.Chain] : null,
             Caller = _context.Template.IsDurable && _context.Id.Node is null ? _context.Id.Name : null,
         };
         _gate.Emit(new ProgramEffect.Send(operation.Message, operation.Program, invoke, Math.Min(acknowledged, OldestMessageTo(operation.Program))));

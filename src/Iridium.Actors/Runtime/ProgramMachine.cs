@@ -67,6 +67,9 @@ internal sealed class ProgramMachine
 
     public long HostCalls => Calls?.HostCallCount ?? 0;
 
+    /// <summary>How long a blocking call to another program waits, in milliseconds.</summary>
+    public long CallTimeout => _limits.CallTimeout;
+
     public long CallFuelLeft => _limits.CallFuel - (Machine.FuelUsed - _callBegan);
 
     /// <summary>Creates a machine at the start of its top-level code, or restores one.</summary>

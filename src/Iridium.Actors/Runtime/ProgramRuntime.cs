@@ -218,6 +218,7 @@ internal sealed class ProgramRuntime
             _ => throw new ArgumentException($"The runtime does not handle {request.Body.GetType().Name}.", nameof(requester)),
         };
         if (decision.Event is { CallAccepted.Due: > 0 }) _log.RecordTime();
+        decision.Event?.CallAccepted?.AwaitsVersion = Upgrades.AwaitedVersion;
         if (decision.Event is { } accepted) Record(accepted);
         if (decision.Response is { } response) Respond(requester, response);
         else if (decision.Event?.CallAccepted is { } call) _inbox.Await(call.Key, requester);

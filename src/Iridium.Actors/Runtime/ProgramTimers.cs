@@ -26,7 +26,7 @@ internal sealed class ProgramTimers(ProgramId id, ProgramClock clock, Schedule s
             timer.Cron = new CronRule { Expression = expression.AsStored(), Zone = zone.AsStored() };
             if (timer.Cron.Validate(clock.Now) is { } problem) return HostResultData.Error("ValueError", $"schedule(): {problem}");
         }
-        timer.Due = timer.Cron is not null ? clock.After(timer.Cron.Next(clock.Now)!.Value - clock.Now)
+        timer.Due = timer.Cron is not null ? Advance(timer.Cron, clock)!.Value
             : send.At is { } at ? clock.Monotonic + Math.Clamp(at - clock.Reading.Wall, 0, MaxDelayMicroseconds)
             : clock.After(send.Delay);
         if (timer.Program.Length == 0) timer.Call.Timer = timer.Number;
@@ -40,18 +40,38 @@ internal sealed class ProgramTimers(ProgramId id, ProgramClock clock, Schedule s
     /// <summary>Sets a schedule's timer again, for the first occurrence from now. So those that were missed during an outage run once.</summary>
     public void Repeat(ScheduledCall fired)
     {
-        if (fired.Cron?.Next(clock.Now) is { } next) schedule.AddTimer(new ScheduledCall(fired) { Due = clock.After(next - clock.Now) });
+        if (fired.Cron?.Clone() is { } rule && Advance(rule, clock) is { } due) schedule.AddTimer(new ScheduledCall(fired) { Cron = rule, Due = due });
+    }
+
+    /// <summary>Undoes a cancellation. A call that was queued joins the end of the queue.</summary>
+    public void Reinstate(ScheduledCall removed)
+    {
+        if (removed.Number == 0) inbox.Enqueue(removed.Call);
+        else schedule.AddTimer(removed);
     }
 
     /// <summary>Removes a timer, and its call if that is queued.</summary>
     /// <param name="running">The call that is running, which is left alone.</param>
+    /// <param name="removed">Receives what <see cref="Reinstate"/> needs to undo this.</param>
     /// <returns>Whether a call was prevented, or the error.</returns>
-    public HostResultData Cancel(HostCallRequest.CancelTimer cancel, Call? running)
+    public HostResultData Cancel(HostCallRequest.CancelTimer cancel, Call? running, List<ScheduledCall>? removed = null)
     {
         if (cancel.Program != id.ToString()) return HostResultData.Error("ValueError", $"only the program that set a timer can cancel it; this one belongs to {cancel.Program}");
-        bool wasPending = cancel.Number > 0 && schedule.RemoveTimer(cancel.Number) is not null;
-        if (inbox.FindCallOfTimer(cancel.Number) is not { } queued || ReferenceEquals(queued, running)) return HostResultData.OfObject(wasPending);
+        ScheduledCall? pending = cancel.Number > 0 ? schedule.RemoveTimer(cancel.Number) : null;
+        if (pending is not null) removed?.Add(pending);
+        if (inbox.FindCallOfTimer(cancel.Number) is not { } queued || ReferenceEquals(queued, running)) return HostResultData.OfObject(pending is not null);
         inbox.Remove(queued);
+        removed?.Add(new ScheduledCall { Call = queued });
         return HostResultData.OfObject(true);
+    }
+
+    /// <summary>Moves a rule to its next occurrence. If the wall clock was set back, the one that has just fired lies ahead, and must not run again.</summary>
+    /// <returns>When it is due, on the monotonic clock; null if there is none.</returns>
+    private static long? Advance(CronRule rule, ProgramClock clock)
+    {
+        var latest = DateTimeOffset.FromUnixTimeSeconds(rule.Occurrence);
+        if (rule.Next(latest > clock.Now ? latest : clock.Now) is not { } next) return null;
+        rule.Occurrence = next.ToUnixTimeSeconds();
+        return clock.After(next - clock.Now);
     }
 }

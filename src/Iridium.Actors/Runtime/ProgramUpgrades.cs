@@ -48,7 +48,13 @@ internal sealed class ProgramUpgrades(
 
     public bool IsPending => _offer is not null && !executor.HasEnded;
 
-    public bool IsDue => _offer is not null && log.IsLive && !IsUntaken && executor.CanUpgrade && !HasInheritedWork;
+    /// <summary>The version that a call which is accepted now will wait for; 0 if there is none.</summary>
+    public int AwaitedVersion => _offer?.Version ?? 0;
+
+    public bool IsDue => _offer is not null && IsPossible;
+
+    /// <summary>Whether the program is at a point where it may be upgraded.</summary>
+    public bool IsPossible => log.IsLive && !IsUntaken && executor.CanUpgrade && !HasInheritedWork;
 
     /// <summary>Whether the program waits for the commit of its upgrade to be taken, whose snapshot must be the state right after it.</summary>
     public bool IsUntaken { get; private set; }
@@ -58,9 +64,10 @@ internal sealed class ProgramUpgrades(
 
     /// <remarks>
     /// The previous activation may have started its next call, or read its lines, and called a host function. That work must make the same
-    /// call under the same idempotency key, so it runs on the same code.
+    /// call under the same idempotency key, so it runs on the same code. A call that was accepted while this upgrade was pending has not started.
     /// </remarks>
-    private bool HasInheritedWork => input.Reads < _inheritedReads || (_inheritedCall is not null && inbox.Queued.Contains(_inheritedCall));
+    private bool HasInheritedWork => input.Reads < _inheritedReads
+        || (_inheritedCall is not null && _inheritedCall.AwaitsVersion != _offer?.Version && inbox.Queued.Contains(_inheritedCall));
 
     public static IEnumerable<string> MigrationsOf(VerifiedImage image) => image.Version == Vm.Isa.InstructionSet.ValueVersion ? Upgrader.MigrationsOf(image) : [];
 
@@ -68,8 +75,11 @@ internal sealed class ProgramUpgrades(
     {
         if (offer.Version <= context.Template.Version) return;
         // Later calls were meant for the new version. If it lacks their functions, they fail, and the upgrade does not.
-        (_offer, _queuedAtOffer) = (offer, new HashSet<Call>(inbox.Queued, ReferenceEqualityComparer.Instance));
+        (_offer, _queuedAtOffer) = (offer, new HashSet<Call>(inbox.Queued.Where(call => call.AwaitsVersion != offer.Version), ReferenceEqualityComparer.Instance));
     }
+
+    /// <summary>Lets a copy upgrade before its queued calls, which have had no effect that a repetition must match.</summary>
+    public void ForgetInheritedCall() => _inheritedCall = null;
 
     /// <summary>Notes what the previous activation has left, and repeats its deferred requests.</summary>
     public void Resume()
@@ -85,6 +95,8 @@ internal sealed class ProgramUpgrades(
         if (!IsDue) return false;
         (UpgradeOffer offer, HashSet<Call> queued) = (_offer!, _queuedAtOffer!);
         (_offer, _queuedAtOffer, _inheritedCall) = (null, null, null);
+        // The calls that have waited for the upgrade must not reach the host before a rejection is stored, or a crash could let them run on both versions.
+        log.RequireEntry();
         (Template target, VerifiedImage image) = offer.Target;
         Template current = context.Template;
         if (target.HostFunctions.Except(context.Host?.Names ?? Enumerable.Empty<string>()).FirstOrDefault() is { } missing)

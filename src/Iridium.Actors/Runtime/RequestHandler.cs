@@ -17,6 +17,7 @@ internal sealed class RequestHandler(ProgramContext context, Inbox inbox, Schedu
         CallKey? key = request.Body switch
         {
             Invoke { IdempotencyKey: { } idempotencyKey } => CallKey.Of(0, 0, idempotencyKey),
+            Invoke { Mode: CallMode.Call } when IsDuplicate(request) => CallKey.Of(request.Sender, request.Number, null),
             GetResult get => CallKey.Parse(get.Key),
             CancelCall cancel => CallKey.Parse(cancel.Key),
             _ => null,

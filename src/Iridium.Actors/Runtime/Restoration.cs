@@ -9,11 +9,15 @@ internal static class Restoration
     /// <summary>An activation may have made more host calls and sends than the journal shows, and their numbers must not be used again.</summary>
     private const long NumberGap = 1L << 32;
 
-    /// <summary>Returns a service to the state before the plain call or step that it is in, and drops its queued calls.</summary>
+    /// <summary>Returns a service to the state before the plain call or step that it is in, and drops that call.</summary>
     public static void UndoRunningCall(ProgramSnapshot state)
     {
-        state.Queue.Clear();
         if (state.Machine is not { IsRunning: true, HasFunction: true } running) return;
+        if (running.Step == 0) state.Queue.RemoveAt(0);
+        Replace(state.Timers, state.Timers.Where(timer => timer.Number <= running.HostCallsBefore).Concat(state.CancelledTimers.Where(timer => timer.Number != 0)));
+        Replace(state.Queue, state.Queue.Where(call => call.Timer <= running.HostCallsBefore));
+        state.CancelledTimers.Clear();
+        if (state.EndsInStep) (state.EndsAfterCall, state.EndsInStep) = (false, false);
         (state.Machine, state.Pending) = (new MachineState { Machine = running.BeforeCall, Fuel = running.Fuel, HostCalls = running.HostCalls }, null);
         if (state.Loop is not { } loop) return;
         Replace(loop.Results, loop.Taken.Concat(loop.Results).Where(result => result.Number <= running.HostCallsBefore));
@@ -28,6 +32,7 @@ internal static class Restoration
         UndoRunningCall(past);
         // Clients' delayed calls and lines were pending, and have either run or failed since.
         Replace(past.Timers, past.Timers.Where(timer => timer.Call.Sender == 0));
+        past.Queue.Clear();
         past.Lines.Clear();
         Replace(past.Senders, present.Senders);
         Replace(past.Outgoing, present.Outgoing);

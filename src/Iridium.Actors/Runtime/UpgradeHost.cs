@@ -68,7 +68,7 @@ internal sealed class UpgradeHost(ProgramContext context, Template target, Progr
 
     public IEnumerable<HeldCall> ListHeldCalls() =>
     [
-        .. PendingTimers.Where(timer => timer.Program.Length == 0).Select(timer => Held(timer.Cron is null ? "a timer" : "a schedule", timer.Call)),
+        .. PendingTimers.Where(timer => timer.Program.Length == 0).Select(timer => Held(timer.Cron is null ? "a timer" : "a schedule", timer.Call) with { IsNew = timer.Number > executor.Current!.HostCalls }),
         .. Watches.Concat(Deferred.Where(one => one is { Module: "", Program: "" }).Select(watch => watch.Call)).Select(call => Held("a watch", call)),
         .. Queued.Where(call => !_cancelled.Contains(call.Timer)).Select(call => Held("a queued call", call)),
     ];

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Iridium.Palladium.Upgrades;
 using Iridium.Vm.Execution;
 
 namespace Iridium.Actors.Runtime;
@@ -7,6 +8,12 @@ namespace Iridium.Actors.Runtime;
 internal sealed class UpgradeTrial(ProgramContext context, UpgradeOffer offer, IEngine engine, DateTimeOffset now, CancellationToken cancellationToken)
 {
     private const int SliceFuel = 1_000_000;
+
+    /// <summary>The copy of the present state after its upgrade; null if that state lacks a call.</summary>
+    private Machine? _upgraded;
+
+    /// <summary>Where the upgraded state has another form than the replay on the new code gave it.</summary>
+    public IReadOnlyList<string> Warnings { get; private set; } = [];
 
     /// <summary>The fuel that all copies have used so far.</summary>
     public long Fuel { get; private set; }
@@ -17,14 +24,30 @@ internal sealed class UpgradeTrial(ProgramContext context, UpgradeOffer offer, I
     {
         ProgramRuntime copy = Replay(snapshot, entries);
         for (long limit = Fuel + Limits(copy); Fuel < limit && Run(copy, () => copy.RunCopy(engine, SliceFuel));) continue;
-        if (copy.Execution.Current is { IsRunning: true, Function: not null })
+        bool isInCall = copy.Execution.Current is { IsRunning: true, Function: not null };
+        if (isInCall)
         {
             ProgramSnapshot state = ProgramSnapshot.Parser.ParseFrom(copy.Fork().Snapshot);
             Restoration.UndoRunningCall(state);
             copy = ProgramRuntime.Recover(context, state.ToByteArray(), 0, [], 0);
         }
         copy.Activate(now);
-        return Upgrade(copy);
+        if (isInCall) copy.Upgrades.ForgetInheritedCall();
+        UpgradeOutcome? outcome = Upgrade(copy);
+        _upgraded = isInCall ? null : copy.Execution.Current!.Machine;
+        return outcome;
+    }
+
+    /// <summary>Runs the top-level code as a new instance would, until it waits for something outside.</summary>
+    /// <returns>Why it fails; null if it does not, or if the failure might depend on the instance's key.</returns>
+    public string? Initialize(RecordedLimits limits)
+    {
+        ProgramRuntime copy = ProgramRuntime.Create(context, new byte[16], limits);
+        copy.Activate(now);
+        while (copy.CanRun && copy.Execution.Current!.IsRunning && copy.Execution.Current.HostCalls == 0) Drain(copy, now, once: true);
+        if (!copy.Execution.HasFailedToInitialize || copy.Execution.Current!.HostCalls > 0) return null;
+        ProgramFailure failure = copy.TakeFailures()[0].Failure;
+        return failure.Traceback.Length > 0 ? $"The top-level code raised {failure.Message}.\n{failure.Traceback}".TrimEnd() : failure.Message;
     }
 
     /// <summary>Runs the latest calls of a history on the old and on the new code, and compares what they do.</summary>
@@ -66,6 +89,7 @@ internal sealed class UpgradeTrial(ProgramContext context, UpgradeOffer offer, I
         if (Upgrade(after.Runtime, after.Now) is not { Rejection: null }) return (0, []);
         after.Runtime.SetRandomPosition(ProgramSnapshot.Parser.ParseFrom(start).RandomNumbers);
         after.Run();
+        if (_upgraded is not null && after.Runtime.Execution.Current is { IsRunning: false } replayed) Warnings = StateShape.Compare(_upgraded.Values!, replayed.Machine.Values!);
         return after.Compare(context.Id.Name);
     }
 

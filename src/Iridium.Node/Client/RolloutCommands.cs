@@ -114,15 +114,17 @@ internal sealed class RolloutCommands
         if (!skipsPlan)
         {
             JsonElement result = await FollowAsync(session, $"{path}/plan", body, "Tried"), plan = result.Field("plan");
-            long from = plan.Number("fromVersion");
-            if (isDryRun || (from > 0 && from != plan.Number("toVersion"))) session.Print(result, result.Text("text"));
-            if (plan.Number("rejected") is > 0 and var rejected && !words.GetValue(_force))
+            (long from, long rejected, bool failsToStart) = (plan.Number("fromVersion"), plan.Number("rejected"), plan.Text("startFailure") is { Length: > 0 });
+            if (isDryRun || failsToStart || (from > 0 && from != plan.Number("toVersion"))) session.Print(result, result.Text("text"));
+            if (rejected > 0 && !words.GetValue(_force))
             {
                 throw new UserErrorException(new($"{rejected:N0} of {plan.Number("tried"):N0} instances would reject the upgrade, so nothing was deployed", "the plan",
                     "correct the source or add a migration; --force deploys anyway, and leaves such instances on their version", ExitCode.Stopped));
             }
+            if (failsToStart && !words.GetValue(_force))
+                throw new UserErrorException(new("a new instance could not start, so nothing was deployed", "the plan", "correct the top-level code; --force deploys anyway", ExitCode.Stopped));
             if (isDryRun || (confirm is not null && plan.Texts("newMigrations") is { Length: > 0 } migrations && !await confirm(migrations))) return;
-            // The plan of a new deployment tries nothing, so a concurrent first deploy must not pass for its base.
+            // The plan of a new deployment tries no upgrade, so a concurrent first deploy must not pass for its base.
             body["expectedVersion"] = from;
         }
         body["skipPlan"] = true;

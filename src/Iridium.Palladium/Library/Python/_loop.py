@@ -10,6 +10,7 @@ import sys
 from time import monotonic, sleep as _sleep
 
 _MAX_UNRETRIEVED = 100                         # a long-running loop must not keep every failure
+_MAX_SILENCE = 60                              # seconds for which a call that is still running may yet retrieve a failure
 _MAX_WAIT = 1e9                                # seconds; time.sleep rejects much more
 _LOWEST_LIMIT = 100                            # of tasks and of timers, so a small program never has to ask its host
 
@@ -55,7 +56,8 @@ class Future:
         return self._taken_error()
 
     def _taken_error(self):
-        self._loop._unretrieved.pop(self, None)
+        if reminder := self._loop._unretrieved.pop(self, None):
+            reminder.cancel()
         return self._error
 
     def _end(self, state, result, error):
@@ -228,7 +230,7 @@ class EventLoop:
         self._calls = {}                       # the tasks of the async calls that have no result yet, by number
         self._limits = {}
         self._main = None                      # what run_until_complete waits for
-        self._unretrieved = {}                 # failed futures whose exceptions were never retrieved
+        self._unretrieved = {}                 # failed futures whose exceptions were never retrieved, and the timers that will report them
         self._current = None
         self._stopped = self._closed = self._debug = False
         self._skipped = 0                      # time that the host did not wait for
@@ -267,6 +269,9 @@ class EventLoop:
             raise self._exceeded("timers")
         if when != when:
             raise ValueError("Invalid delay: NaN (not a number)")
+        return self._add_timer(when, callback, args, context)
+
+    def _add_timer(self, when, callback, args, context):
         handle = Handle(callback, args, when, context)
         handle._timer_of = self
         self._count += 1
@@ -340,14 +345,17 @@ class EventLoop:
         if turns and self._ready:
             self.call_soon(self._check, future, turns - 1)
         elif self._main is None and future._call not in self._calls or len(self._unretrieved) > _MAX_UNRETRIEVED:
-            self._report(getattr(future, "_coro", None), future._taken_error())
+            self._report_future(future)
         else:
-            self._unretrieved[future] = "until its call returns"
+            self._unretrieved[future] = self._add_timer(self.time() + _MAX_SILENCE, self._report_future, (future,), None)
+
+    def _report_future(self, future):
+        self._report(getattr(future, "_coro", None), future._taken_error())
 
     def _report_unretrieved(self):
         for future, is_deferred in list(self._unretrieved.items()):
             if is_deferred and self._main is None and future._call not in self._calls:
-                self._report(getattr(future, "_coro", None), future._taken_error())
+                self._report_future(future)
 
     def _report(self, source, error):
         if not isinstance(error, CancelledError):

@@ -194,9 +194,20 @@ internal static class ProgramsModule
         if (function.Ref is ProgramFunction other) (to, name) = (other.Program, other.Name);
         // Only what has a name in the module is found again when the time has come.
         else if (function.Ref is FunctionObject own && call.Machine.FindVariable(own.Name).Ref == own) (to, name) = (Value.None, own.Name);
+        else if (NameInMainModule(ref call, function) is { } decorated) (to, name) = (Value.None, call.NewString(decorated));
         else if (function.Ref is FunctionObject tested && TestingModule.NameInTest(call.Machine, tested) is { } path) (to, name) = (Value.None, call.NewString(path));
         else return call.Raise(ErrorKind.TypeError, $"{what}() takes a function of a program, or one that this module defines, not {Describe(function)}");
         return Ask(ref call, what, [program.IsBound ? program : Value.None, to, name, new TupleObject(arguments, named), .. when]);
+    }
+
+    /// <summary>Finds a function whose decorator has given it another name.</summary>
+    private static string? NameInMainModule(ref NativeCall call, Value function)
+    {
+        ValueMachine machine = call.Machine;
+        call.Work(machine.Program.Globals.Length);
+        return function.Ref is not (FunctionObject or InstanceObject) ? null : machine.Program.Modules[machine.MainModuleNumber].Globals
+            .Where(variable => machine.Globals[variable.Slot].Ref == function.Ref && Exchange.OwnFunctions.Find(machine, variable.Name, isInternal: true).IsBound)
+            .OrderBy(variable => variable.Slot).Select(variable => variable.Name).FirstOrDefault();
     }
 
     private static string Describe(Value value) => value.Ref is FunctionObject { Name: var name } ? $"'{name}'" : $"a {Classes.Of(value).Name}";
