@@ -46,11 +46,21 @@ public sealed class ChaosStories : NodeStories
             print(count, line)
         """;
 
-    /// <summary>Every hundredth call also sends to another program, sets a timer, and calls a host function.</summary>
+    /// <summary>Every hundredth call also sends to another program, sets a timer, and calls a host function. Every tenth is a workflow.</summary>
     private const string Account = """
-        import kv
-        from iridium import find, migration, send
-        total = booked = 0
+        import asyncio, kv
+        from iridium import call, find, info, migration, send
+        total = booked = workflows = 0
+        lock = asyncio.Lock()
+
+        async def add_in_workflow():
+            global workflows
+            async with lock:
+                key = f"steps of {info().deployment}"
+                await asyncio.gather(call(kv.add, key), call(kv.add, key), asyncio.sleep(0.05))
+                workflows += 1
+                assert await call(kv.get, key) == 2 * workflows
+            return add()
 
         def add():
             global total
@@ -203,7 +213,7 @@ public sealed class ChaosStories : NodeStories
             List<long> totals = [];
             for (; !stop.IsCancellationRequested; Interlocked.Increment(ref _calls))
             {
-                totals.Add(await _cluster.Call($"account{account}", "add"));
+                totals.Add(await _cluster.Call($"account{account}", totals.Count % 10 == 9 ? "add_in_workflow" : "add"));
                 await Task.Delay(pause);
             }
             return totals;

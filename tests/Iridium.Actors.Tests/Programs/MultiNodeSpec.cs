@@ -41,6 +41,37 @@ public sealed class MultiNodeSpec : IAsyncLifetime
     }
 
     [Fact]
+    public async Task One_of_two_racing_deploys_upgrades_every_node_and_old_code_follows_a_move()
+    {
+        static string Order(string label) => $"""
+            import asyncio
+            gate = asyncio.Event()
+            def label(): return "{label}"
+            async def place():
+                await gate.wait()
+                return "{label} " + label()
+            def approve(): gate.set()
+            """;
+        TestNode[] nodes = await FormAsync("a", "b");
+        await nodes[0].DeployAsync("order", Order("first"));
+        IProgramHandle[] orders = [nodes[0].Client.GetProgram("order", "a"), nodes[0].Client.GetProgram("order", "b")];
+        foreach (IProgramHandle order in orders) await order.StartAsync(order.Id.Key);
+        CallId placed = await orders[1].SendAsync("place", []);
+        await TestNode.Until(orders[1], described => described.Tasks.Length == 1);
+
+        Task<Deployment>[] deploys = [.. nodes.Select((node, index) => node.Client.DeployAsync("order", node.Compile(Order($"{index}"), "order.py"), new DeployOptions { ExpectedVersion = 1 }))];
+        await Task.WhenAll(deploys.ToArray<Task>()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+
+        Assert.Contains("Another deploy", deploys.Single(deploy => deploy.IsFaulted).Exception!.InnerException!.Message);
+        int winner = Array.FindIndex(deploys, deploy => !deploy.IsFaulted);
+        Assert.All(await Task.WhenAll(orders.Select(order => order.Call<string>("label"))), label => Assert.Equal($"{winner}", label));
+        await orders[1].MoveAsync("a");
+        await nodes[1].DeployAsync("order", Order("last"));
+        await orders[1].Call("approve");
+        Assert.Equal("first last", await nodes[1].Client.GetResultAsync<string>(placed));
+    }
+
+    [Fact]
     public async Task Large_images_arguments_and_results_cross_between_nodes()
     {
         TestNode[] nodes = await FormAsync("a", "b");

@@ -78,7 +78,8 @@ public sealed class ServiceTests : IDisposable
             Assert.Equal("SystemExit", (await Assert.ThrowsAsync<UncaughtException>(() => program.Call("stop"))).Type);
             Assert.Equal("SystemExit", Assert.Throws<UncaughtException>(() => embedded.Call<string>("stop")).Type);
         }
-        await Assert.ThrowsAsync<UncaughtException>(async () => await (await node.DeployAsync("early", "import sys\nsys.exit(1)")).StartAsync());
+        await node.Client.DeployAsync("early", node.Compile("import sys\nsys.exit(1)", "early.py"), new DeployOptions { SkipPlan = true });
+        await Assert.ThrowsAsync<UncaughtException>(() => node.Client.GetProgram("early").StartAsync());
     }
 
     /// <summary>Case 7.</summary>

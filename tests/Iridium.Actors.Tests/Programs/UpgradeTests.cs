@@ -148,6 +148,36 @@ public sealed class UpgradeTests : IDisposable
         Assert.Equal((6, 1), (await counter.Call<int>("add", 1), (await node.Client.GetDeploymentAsync("counter"))!.Version));
     }
 
+    [Theory]
+    [InlineData("while True: pass", "fuel")]
+    [InlineData("rate = {}['vat']", "KeyError: 'vat'")]
+    public async Task A_top_level_that_fails_in_every_new_instance_is_not_deployed(string addition, string word)
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Vm.MaxCallFuel = 1_000_000);
+
+        Assert.Contains(word, (await Assert.ThrowsAsync<DeploymentRejectedException>(() => DeployAsync(node, $"{Counter(1)}\n{addition}"))).Message);
+
+        Assert.Equal(1, (await DeployAsync(node, $"{Counter(1)}\ntotal = int(info().key)")).Version);
+        Assert.Equal(8, await Instance(node, 7).Call<int>("add", 1));
+    }
+
+    [Fact]
+    public async Task A_plan_reserves_memory_and_stops_at_an_endless_migration()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Vm.MaxCallFuel = 1_000_000);
+        await DeployAsync(node, Counter(1));
+        await Task.WhenAll(Enumerable.Range(0, 5).Select(key => Instance(node, key).Call("add", 1)));
+        IDeploymentHandle deployment = node.Client.GetDeploymentHandle("counter");
+
+        DeploymentPlan endless = await deployment.PlanAsync(node.Compile($"{Counter(1)}{Migration}\n    while True: pass", "counter.py"));
+        Assert.Equal((1, 1, 5), (endless.Rejected, endless.Tried, endless.Instances));
+
+        // The five instances just fit, so there is room for a copy only if one of them is passivated.
+        await node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxMemoryBytes = (await node.Services.Tenants.GetAsync(ProgramId.DefaultTenant)).Memory.Used + 1000 });
+        Assert.Equal(5, (await deployment.PlanAsync(node.Compile(Counter(2), "counter.py"))).Tried);
+        await TestNode.Until(() => node.Services.Memory.Programs < 5);
+    }
+
     [Fact]
     public async Task Of_two_deploys_that_planned_against_one_version_only_one_succeeds()
     {

@@ -1,5 +1,6 @@
 using Iridium.Actors.Protocol;
 using Iridium.Actors.Runtime;
+using Iridium.Palladium.Exchange;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Jit;
 
@@ -47,6 +48,17 @@ internal sealed class CrashingWorld(int seed, CrashingWorld.Faults faults)
     /// <summary>Whether time no longer jumps ahead to the next timer.</summary>
     public bool IsTimeFrozen { get; set; }
 
+    /// <summary>Whether a slice ends with each call or step of the event loop, so that an observer sees every state between two.</summary>
+    public bool PausesBetweenSteps { get; set; }
+
+    /// <summary>Creates the program that a call is the first to name, or returns null.</summary>
+    public Func<string, SimulatedProgram?>? Factory { get; set; }
+
+    /// <summary>Performs what a program asks of its node, such as <c>start()</c>.</summary>
+    public Func<SimulatedProgram, HostCallRequest, HostResultData>? Node { get; set; }
+
+    public IReadOnlyDictionary<string, SimulatedProgram> Programs => _programs;
+
     public int Steps { get; private set; }
 
     /// <summary>Whether repeating the unanswered requests could now have another outcome.</summary>
@@ -56,10 +68,15 @@ internal sealed class CrashingWorld(int seed, CrashingWorld.Faults faults)
     /// Runs a story undisturbed, then with a crash after each of its steps, then under random faults. All runs must have the same outcome.
     /// </summary>
     /// <param name="seeds">The number of runs of each kind. If the story has more steps, evenly spaced ones are chosen.</param>
-    public static void Check(int seeds, string expected, Func<CrashingWorld, string> story)
+    public static void Check(int seeds, string expected, Func<CrashingWorld, string> story) => Check(seeds, crashes: seeds, expected, story);
+
+    /// <summary>Like <see cref="Check(int, string, Func{CrashingWorld, string})"/>, but leaves out no step however many there are.</summary>
+    public static void CheckEveryStep(int seeds, string expected, Func<CrashingWorld, string> story) => Check(seeds, crashes: int.MaxValue, expected, story);
+
+    private static void Check(int seeds, int crashes, string expected, Func<CrashingWorld, string> story)
     {
         int steps = RunOnce(0, Faults.None);
-        for (int step = 1; step <= steps; step += 1 + steps / seeds) RunOnce(0, new Faults(CrashAfter: step));
+        for (int step = 1; step <= steps; step += 1 + steps / crashes) RunOnce(0, new Faults(CrashAfter: step));
         for (int seed = 1; seed <= seeds; seed++) RunOnce(seed, new Faults(IsRandom: true));
 
         int RunOnce(int seed, Faults faults)
@@ -79,7 +96,10 @@ internal sealed class CrashingWorld(int seed, CrashingWorld.Faults faults)
     }
 
     public SimulatedProgram Add(string name, string source, ProgramKind kind = ProgramKind.Service, RestartPolicy restart = RestartPolicy.Never) =>
-        _programs[name] = new SimulatedProgram(this, name, instance: 1000 + _programs.Count, source, kind, restart);
+        Add(name, new ProgramVersion(
+            new Template { File = "program.py", Kind = (int)kind, IsDurable = true, Restart = (int)restart, Arguments = { "9" } }, new SimulatedHost().Compile(source)));
+
+    public SimulatedProgram Add(string name, ProgramVersion code) => _programs[name] = new SimulatedProgram(this, name, instance: 1000 + _programs.Count, code);
 
     public SimulatedSender AddClient()
     {
@@ -96,7 +116,7 @@ internal sealed class CrashingWorld(int seed, CrashingWorld.Faults faults)
 
     public void Send(Request request, SimulatedSender sender)
     {
-        if (_programs.TryGetValue(request.Program.Name, out SimulatedProgram? program)) Post(new Packet(program, () => program.Handle(new Requester(request, sender))));
+        if ((_programs.GetValueOrDefault(request.Program.Name) ?? Factory?.Invoke(request.Program.Name)) is { } program) Post(new Packet(program, () => program.Handle(new Requester(request, sender))));
         else Reply(new Requester(request, sender), new Failed(FailureKind.NotFound, $"There is no program '{request.Program}'."));
     }
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library;
@@ -17,6 +18,8 @@ internal sealed class SimulatedHost
     public const string Poison = "poison";
 
     private static readonly ConcurrentDictionary<string, VerifiedImage> Images = [];
+
+    private static readonly ConditionalWeakTable<VerifiedImage, VerifiedImage> Reloaded = [];
 
     private readonly Dictionary<string, IdempotencyKey> _keys = [];
     private (IdempotencyKey Key, string What) _latest;
@@ -41,6 +44,8 @@ internal sealed class SimulatedHost
     public VerifiedImage Compile(string source) => Images.GetOrAdd(source, _ => source.StartsWith(".data", StringComparison.Ordinal)
         ? Verifier.Verify(Assembler.Assemble(source).Image!).Image!
         : Verifier.Verify(PythonScript.Compile(source, "program.py", host: Functions).Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
+
+    public static VerifiedImage Reload(VerifiedImage image) => Reloaded.GetValue(image, _ => Verifier.Verify(image.ToBytes(), Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
 
     /// <returns>Null if the node crashes.</returns>
     public HostResultData? Perform(HostCallRequest request)

@@ -1,8 +1,8 @@
 using System.Text;
 using Iridium.Actors.Protocol;
 using Iridium.Actors.Runtime;
+using Iridium.Palladium.Exchange;
 using Iridium.Vm.Execution;
-using Iridium.Vm.Image;
 
 namespace Iridium.Actors.Tests.Runtime;
 
@@ -21,6 +21,7 @@ internal sealed class SimulatedProgram
     private readonly SortedDictionary<int, (ProgramStatus Status, int Code, long Fuel)> _exits = [];
     private readonly SortedDictionary<long, string> _failures = [];
     private readonly HashSet<CallKey> _answered = [];
+    private readonly Dictionary<string, ProgramVersion> _versions = [];
     private readonly List<Action> _hostCalls = [];
     private readonly List<(long Count, ProgramFailure Failure)> _uncommittedFailures = [];
     private IEngine _engine = Interpreter.Instance;
@@ -32,16 +33,14 @@ internal sealed class SimulatedProgram
     private int _strikes;
     private UpgradeOffer? _offer;
 
-    public SimulatedProgram(CrashingWorld world, string name, long instance, string source, ProgramKind kind, RestartPolicy restart)
+    public SimulatedProgram(CrashingWorld world, string name, long instance, ProgramVersion code)
     {
         (_world, _instance) = (world, instance);
-        VerifiedImage image = Host.Compile(source);
-        var template = new Template { File = "program.py", Kind = (int)kind, IsDurable = true, Restart = (int)restart, Arguments = { "9" } };
-        Context = new ProgramContext(new ProgramId(ProgramId.DefaultTenant, name), template, image, Host.Functions, world.Options);
+        Context = new ProgramContext(ProgramId.Parse(ProgramId.DefaultTenant, name), code.Template, code.Image, Host.Functions, world.Options) { OtherVersions = _versions };
         Sender = NewSender();
     }
 
-    public ProgramContext Context { get; private set; }
+    public ProgramContext Context { get; }
 
     public SimulatedHost Host { get; } = new();
 
@@ -78,13 +77,22 @@ internal sealed class SimulatedProgram
         if (IsLive) Runtime!.SetLimits(Limits);
     }
 
-    /// <summary>Offers this and every later activation the next version.</summary>
-    public void Deploy(string source)
+    public void Deploy(string source) => Deploy(new ProgramVersion(new Template(Context.Template) { Version = (_offer?.Version ?? 0) + 1 }, Host.Compile(source)));
+
+    /// <summary>Offers this and every later activation a version.</summary>
+    public void Deploy(ProgramVersion target)
     {
-        var target = new ProgramVersion(new Template(Context.Template) { Version = (_offer?.Version ?? 0) + 1 }, Host.Compile(source));
-        Context = Context with { OtherVersions = new Dictionary<string, ProgramVersion>(Context.OtherVersions ?? new Dictionary<string, ProgramVersion>()) { [target.Template.Hash] = target } };
         _offer = new UpgradeOffer(target, []);
         if (IsLive) Runtime!.Upgrades.Offer(_offer);
+    }
+
+    /// <summary>Keeps the code that an upgrade has linked. As on a node, a later activation loads its own copy of that image.</summary>
+    public UpgradeOutcome? TakeUpgrade()
+    {
+        UpgradeOutcome? outcome = Runtime!.Upgrades.TakeOutcome();
+        if (outcome?.Code is { } code)
+            _versions[code.Template.Hash] = code.Image.Values!.Functions.Length == code.Image.Values.Own.Functions ? code : code with { Image = SimulatedHost.Reload(code.Image) };
+        return outcome;
     }
 
     /// <summary>Drops the activation. A commit in flight is lost, unless the store has written it without acknowledging it.</summary>
@@ -104,7 +112,7 @@ internal sealed class SimulatedProgram
             yield return Load;
             yield break;
         }
-        if (runtime.CanRun) yield return () => Do(() => runtime.RunSlice(_engine, _world.PickFuel(), _world.Now));
+        if (runtime.CanRun) yield return () => Do(() => runtime.RunSlice(_engine, _world.PickFuel(), _world.Now, _world.PausesBetweenSteps));
         if (!runtime.IsLive)
         {
             if (!runtime.IsRecovering) yield return () => Do(Activate);
@@ -177,6 +185,7 @@ internal sealed class SimulatedProgram
     {
         step();
         if (Runtime is not { } runtime) return;
+        TakeUpgrade();
         Observer?.Invoke(runtime);
         while (runtime.TryTakeEffect(out ProgramEffect? effect)) Perform(effect);
         _uncommittedFailures.AddRange(runtime.TakeFailures().Where(one => one.Count > 0));
@@ -194,6 +203,9 @@ internal sealed class SimulatedProgram
                 break;
             case ProgramEffect.Print print:
                 See(print.Chunk);
+                break;
+            case ProgramEffect.CallHost { Request: not HostCallRequest.HostFunction } ofNode:
+                _hostCalls.Add(() => Runtime!.CompleteHostCall(ofNode.Number, _world.Node!(this, ofNode.Request), _world.Now));
                 break;
             case ProgramEffect.CallHost call:
                 CallHost(call);

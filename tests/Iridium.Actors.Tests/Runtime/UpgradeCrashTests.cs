@@ -45,6 +45,20 @@ public sealed class UpgradeCrashTests
     });
 
     [Fact]
+    public void A_call_that_arrives_after_the_deploy_runs_on_the_new_version() => CrashingWorld.CheckEveryStep(seeds: 8, "blocked v1 later v2", world =>
+    {
+        const string Nap = "\nimport time\ndef nap(item):\n    time.sleep(60)\n    charge(item)";
+        (SimulatedProgram ledger, SimulatedSender client) = (world.Add("ledger", Ledger(1) + Nap), world.AddClient());
+        client.Call("ledger", "nap", "blocked");
+        world.Run(until: () => ledger.Runtime is { IsLive: true, IsSettled: true, NextWakeUp: not null });
+
+        ledger.Deploy(Ledger(2) + Nap);
+        client.Call("ledger", "charge", "later");
+        world.Run();
+        return ledger.Host.Charged;
+    });
+
+    [Fact]
     public void A_rejected_upgrade_leaves_no_trace() => CrashingWorld.Check(seeds: 4, "before v1 after v1", world =>
     {
         SimulatedProgram ledger = world.Add("ledger", Ledger(1));

@@ -1,4 +1,5 @@
 using Iridium.Actors.Protocol;
+using Iridium.Actors.Runtime;
 
 namespace Iridium.Actors.Tests.Runtime;
 
@@ -7,7 +8,7 @@ public class WorkflowCrashTests
 {
     private const string Order = """
         import asyncio, host, time
-        from iridium import call, instance
+        from iridium import call, instance, schedule, send
         approved, lock, log = asyncio.Event(), asyncio.Lock(), []
 
         async def place(*lines):
@@ -58,14 +59,32 @@ public class WorkflowCrashTests
             except Exception as second:
                 return f"{type(first).__name__} {type(second).__name__} after {min(30, round(time.monotonic() - began))} s"
 
+        def note(text): log.append(text)
+        def tick():
+            log.append(time.strftime("%a-%H", time.gmtime(time.time() + 60)))
+            if len(log) == 3: weekdays.cancel()
+        def plan():
+            global weekdays, reminder
+            weekdays = schedule(tick, cron="0 9 * * 1-5", tz="Europe/Berlin")
+            reminder = send(note, "reminded", after=10 * 24 * 3600)
+            return send(note, "cancelled", after=60).cancel()
+        async def regret():
+            await asyncio.sleep(0)
+            reminder.cancel()
+            send(note, "undone", after=0)
+            while True: pass
+
         def nap(): time.sleep(3600)
         def detach(): asyncio.create_task(_broken())
+        async def neglect():
+            detach()
+            await asyncio.sleep(3600)
         def approve(): approved.set()
         def history(): return " ".join(log)
         """;
 
-    [Fact]
-    public void An_approval_and_a_fan_out_happen_once() => CrashingWorld.Check(40, "3 None 2 placed a b c d e", world =>
+    [Fact, Trait("Category", "Long")]
+    public void An_approval_and_a_fan_out_happen_once() => CrashingWorld.CheckEveryStep(20, "3 None 2 placed a b c d e", world =>
     {
         (SimulatedProgram order, SimulatedSender client) = (world.Add("order", Order), world.AddClient());
         SimulatedSender.Exchange[] calls = [client.Call("order", "place", "a", "b", "c"), client.Call("order", "approve"), client.Call("order", "inline", "d", "e")];
@@ -73,8 +92,8 @@ public class WorkflowCrashTests
         return $"{string.Join(" ", calls.AsEnumerable())} {History(world, client, "order")} {string.Join(" ", order.Host.Charged.Split(' ').Order())}";
     });
 
-    [Fact]
-    public void Timers_fire_in_order_and_other_programs_are_asked_once() => CrashingWorld.Check(40, "120 expired 100 expired 200, asked asked asked", world =>
+    [Fact, Trait("Category", "Long")]
+    public void Timers_fire_in_order_and_other_programs_are_asked_once() => CrashingWorld.CheckEveryStep(20, "120 expired 100 expired 200, asked asked asked", world =>
     {
         world.Add("order", Order);
         world.Add("other", Order);
@@ -86,8 +105,8 @@ public class WorkflowCrashTests
         return $"{sum} {History(world, client, "order")}, {History(world, client, "other")}";
     });
 
-    [Fact]
-    public void A_step_that_exceeds_a_limit_is_undone_and_fails_only_its_call() => CrashingWorld.Check(12, "Limit Fuel, free, finally, _broken KeyError, spin Fuel", world =>
+    [Fact, Trait("Category", "Long")]
+    public void A_step_that_exceeds_a_limit_is_undone_and_fails_only_its_call() => CrashingWorld.CheckEveryStep(12, "Limit Fuel, free, finally, _broken KeyError, spin Fuel", world =>
     {
         (SimulatedProgram order, SimulatedSender client) = (world.Add("order", Order), world.AddClient());
         order.ChangeLimits(limits => limits.CallFuel = 60_000);
@@ -98,10 +117,10 @@ public class WorkflowCrashTests
         return $"{spin}, {locked}, {History(world, client, "order")}, {order.Failures}";
     });
 
-    [Theory]
+    [Theory, Trait("Category", "Long")]
     [InlineData("place")]
     [InlineData("nap")]
-    public void Cancelling_raises_in_a_task_and_in_a_blocked_plain_call(string function) => CrashingWorld.Check(15, "Raised CancelledError", world =>
+    public void Cancelling_raises_in_a_task_and_in_a_blocked_plain_call(string function) => CrashingWorld.CheckEveryStep(15, "Raised CancelledError", world =>
     {
         (SimulatedProgram order, SimulatedSender client) = (world.Add("order", Order), world.AddClient());
         SimulatedSender.Exchange call = client.Call("order", function);
@@ -113,14 +132,54 @@ public class WorkflowCrashTests
         return call.ToString();
     });
 
-    [Fact]
-    public void Retries_are_durable_and_keep_their_key() => CrashingWorld.Check(15, "HostFailure HostFailure after 30 s, flaky a flaky b", world =>
+    [Fact, Trait("Category", "Long")]
+    public void Retries_are_durable_and_keep_their_key() => CrashingWorld.CheckEveryStep(15, "HostFailure HostFailure after 30 s, flaky a flaky b", world =>
     {
         SimulatedProgram order = world.Add("order", Order);
         SimulatedSender.Exchange call = world.AddClient().Call("order", "retry");
         world.Run();
         return $"{call}, {order.Host.Charged}";
     });
+
+    [Fact, Trait("Category", "Long")]
+    public void Schedules_and_timers_run_until_a_step_that_is_not_undone_cancels_them() => CrashingWorld.CheckEveryStep(12, "True, Limit Fuel, Thu-08 Fri-08 Mon-08 reminded", world =>
+    {
+        (SimulatedProgram order, SimulatedSender client) = (world.Add("order", Order), world.AddClient());
+        order.ChangeLimits(limits => limits.CallFuel = 60_000);
+        (SimulatedSender.Exchange plan, SimulatedSender.Exchange regret) = (client.Call("order", "plan"), client.Call("order", "regret"));
+        world.Run();
+        return $"{plan}, {regret}, {History(world, client, "order")}";
+    });
+
+    [Fact, Trait("Category", "Long")]
+    public void A_failure_is_reported_although_the_call_that_created_its_task_still_waits() => CrashingWorld.CheckEveryStep(4, "_broken KeyError", world =>
+    {
+        SimulatedProgram order = world.Add("order", Order);
+        SimulatedSender.Exchange call = world.AddClient().Call("order", "neglect");
+        world.Run(until: () => order.Failures.Length > 0);
+        Assert.Null(call.Response);
+        return order.Failures;
+    });
+
+    [Fact]
+    public void A_waiting_call_does_not_keep_its_sender_s_later_results_in_memory()
+    {
+        var world = new CrashingWorld(0, CrashingWorld.Faults.None) { IsTimeFrozen = true };
+        (SimulatedProgram order, SimulatedSender client) = (world.Add("order", Order), world.AddClient());
+        SimulatedSender.Exchange placed = client.Call("order", "place", "a");
+        for (int hour = 0; hour < 10; hour++)
+        {
+            SimulatedSender.Exchange poll = client.Call("order", "history");
+            world.Run(until: () => poll.Response is not null);
+            world.Wait(TimeSpan.FromHours(1));
+        }
+
+        Assert.Single(ProgramSnapshot.Parser.ParseFrom(order.Runtime!.Fork().Snapshot).Senders.Single().Results);
+        SimulatedSender.Exchange repeated = client.Submit(new SimulatedSender.Exchange("order", number: 2, SimulatedSender.Invocation("history")));
+        world.AddClient().Call("order", "approve");
+        world.Run();
+        Assert.Equal("placed 1", $"{repeated} {placed}");
+    }
 
     [Fact]
     public void A_waiting_task_says_where_and_for_what_it_waits()

@@ -70,7 +70,7 @@ internal sealed class RolloutBenchmark : IBenchmark
         yield return time with { Name = $"plan for {plan.Tried - plan.Rejected} instances and {plan.ReplayedCalls} calls" };
     }
 
-    /// <summary>From the start of the deploy to the reply of the next call, which includes the commits of the version, the upgrade and the call.</summary>
+    /// <summary>The slowest of the calls that follow each other while a version is deployed. It includes the commits of the upgrade and of that call.</summary>
     private IEnumerable<Figure> Pause(IIridiumClient client, BenchmarkOptions options)
     {
         foreach ((string size, int items, string target) in new[] { ("10 KB", 100, "20"), ("10 MB", 100_000, "1000") })
@@ -79,9 +79,16 @@ internal sealed class RolloutBenchmark : IBenchmark
             Deploy(client, name);
             IProgramHandle program = client.GetProgram(name);
             program.CallAsync<object?>("fill", [items]).Wait();
-            yield return Duel.Run($"deploy and next call, {size} of state", "ms", options.Rounds, () =>
+            yield return Duel.Run($"pause of an instance with {size} of state", "ms", options.Rounds, () =>
             {
-                double seconds = Deploy(client, name) + Seconds(() => program.CallAsync<int>("add", [1]).Wait());
+                Task deploy = client.DeployAsync(name, NextVersion(client), new DeployOptions { SkipPlan = true });
+                double seconds = 0;
+                for (bool isLast = false; !isLast;)
+                {
+                    isLast = deploy.IsCompleted;
+                    seconds = Math.Max(seconds, Seconds(() => program.CallAsync<int>("add", [1]).Wait()));
+                }
+                deploy.Wait();
                 return program.DescribeAsync().Result.Rejection is { } rejection ? throw new InvalidOperationException(rejection.Reason) : 1000 * seconds;
             }, target).Single();
         }

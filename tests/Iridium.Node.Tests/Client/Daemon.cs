@@ -96,7 +96,8 @@ public class Daemon : IAsyncLifetime
         }
     }
 
-    private Process Start(string[] words)
+    /// <summary>Starts the tool in a process of its own, which the caller must end.</summary>
+    public Process Start(string[] words)
     {
         var start = new ProcessStartInfo(Path.Combine(AppContext.BaseDirectory, "iridium"), words)
         {

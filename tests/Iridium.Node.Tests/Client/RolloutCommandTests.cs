@@ -1,4 +1,4 @@
-using Iridium.Node.Client;
+using System.Diagnostics;
 using Iridium.Node.Options;
 
 namespace Iridium.Node.Tests.Client;
@@ -47,26 +47,38 @@ public sealed class RolloutCommandTests(Daemon node) : IClassFixture<Daemon>
     [Fact]
     public async Task Watching_follows_imports_survives_errors_and_asks_about_migrations()
     {
-        var sources = new SourceBundle(node.Folder.File("watched.py", "import rates\n"));
-        node.Folder.File("rates.py", "VAT = 1\n");
-        using var stop = new CancellationTokenSource(Daemon.Patience);
-        using var errors = new StringWriter();
-        using var api = new ApiClient(node.Address, null, null, stop.Token);
-        List<bool> answers = [];
-        int saves = 0;
-
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => new DeployWatcher(
-            sources, new ClientSession(api, null, false, errors, errors, stop.Token), new StringReader("n\ny\n")).RunAsync(async confirm =>
+        string file = node.Folder.File("watched.py", "import rates\ndef vat(): return rates.VAT\n");
+        node.Folder.File("rates.py", "VAT = 1 / 0\n");
+        using Process watcher = node.Start(["deploy", "--watch", file]);
+        try
         {
-            Assert.Equal($"VAT = {new string('1', ++saves)}\n", (string?)sources.Read()["modules"]!["rates.py"]);
-            if (saves < 3) node.Folder.File("rates.py", $"VAT = {new string('1', saves + 1)}\n");
-            if (saves == 1) await api.GetAsync("/deployments/missing");
-            answers.Add(await confirm(["to_cents"]));
-            if (saves == 3) await stop.CancelAsync();
-        }));
+            await ReadUntilAsync(watcher.StandardOutput, "a new instance: The top-level code raised ZeroDivisionError");
+            await SaveAsync("VAT = 19\n", "Deployed watched version 1");
+            Assert.Equal("19", await RunAsync("call", "watched", "vat"));
+            await SaveAsync("VAT = 200\n", "changed   rates.VAT 19 -> 200");
 
-        Assert.Equal([false, true], answers);
-        Assert.Contains("no deployment 'missing'", $"{errors}");
+            await watcher.StandardInput.WriteAsync("n\ny\n");
+            await SaveAsync("VAT = 200\n" + Migration.Replace("assert old['total'] < 100", "pass"), "migration check()");
+            await ReadUntilAsync(watcher.StandardError, "Nothing was deployed.");
+            await SaveAsync("VAT = 7\n" + Migration.Replace("assert old['total'] < 100", "pass"), "Deployed watched version 3");
+            Assert.Equal("7", await RunAsync("call", "watched", "vat"));
+        }
+        finally
+        {
+            watcher.Kill();
+        }
+
+        async Task SaveAsync(string rates, string expected)
+        {
+            await ReadUntilAsync(watcher.StandardError, "Watching");
+            node.Folder.File("rates.py", rates);
+            await ReadUntilAsync(watcher.StandardOutput, expected);
+        }
+    }
+
+    private static async Task ReadUntilAsync(StreamReader lines, string text)
+    {
+        while (!(await lines.ReadLineAsync().WaitAsync(Daemon.Patience) ?? throw new EndOfStreamException(text)).Contains(text, StringComparison.Ordinal)) continue;
     }
 
     private async Task<string> RunAsync(params string[] words) => (await node.RunAsync(words)).Succeeded();
