@@ -50,8 +50,8 @@ public sealed partial class PythonProgram
         set => _machine.Backstop = value;
     }
 
-    /// <summary>The benchmarks replace it, to measure the interpreter alone.</summary>
-    internal IEngine Engine { get; set; } = new JitEngine();
+    /// <summary>Compiles on the thread pool, so that no call waits for it. The benchmarks replace it, to measure the interpreter alone.</summary>
+    internal IEngine Engine { get; set; } = new JitEngine(static compile => Task.Run(compile));
 
     /// <summary>Runs the top-level code, once, before any call.</summary>
     internal ValueTask RunTopLevelCode(bool blocks, CancellationToken cancellationToken)

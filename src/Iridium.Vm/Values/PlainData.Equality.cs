@@ -40,6 +40,7 @@ internal static partial class PlainData
             if (left.Ref is not InstanceObject first || right.Ref is not InstanceObject second || first.Class != second.Class) return false;
             using (meter.Nest(depth + 1)) return first.Class.GeneratedMethods.Equal?.TryEqual(meter, first, second, out equal) == true;
         }
+        if (left.Ref is InstanceObject { Payload.IsBound: false } && right.Ref is InstanceObject { Payload.IsBound: false }) return true;
         if (left.Ref is TupleObject tuple && right.Ref is TupleObject otherTuple) return TryEqualsAll(meter, tuple.Items, otherTuple.Items, depth, out equal);
         return TryEqualsContent(meter, Unwrap(left), Unwrap(right), out equal, depth);
     }

@@ -19,6 +19,13 @@ public sealed class RunCommandTests : IDisposable
     private ExitCode RunText(string text, bool json = false, bool isTerminal = false) =>
         Run(_folder.File("p.iasm", text), json, isTerminal);
 
+    [Fact]
+    public void Only_the_interpreter_runs_a_program_when_the_JIT_is_off()
+    {
+        Assert.Same(Vm.Execution.Interpreter.Instance, RunCommand.EngineFor(new Actors.VmOptions { Jit = false }));
+        Assert.IsType<Vm.Jit.JitEngine>(RunCommand.EngineFor(new Actors.VmOptions()));
+    }
+
     [Theory]
     [InlineData(".data\n.code\nhlt", ExitCode.Ok, "The program stopped with code 0.\n  all registers are 0\n")]
     [InlineData(".data\n.code\nload $0 #7\nhlt", ExitCode.Ok, "The program stopped with code 0.\n  $0=7\n")]

@@ -134,6 +134,26 @@ public sealed class CompiledCodeTests
         Assert.Contains(machine.Values!.Program.Functions, function => function is { Compiled: not null, Code.Name: "deep" });
     }
 
+    /// <summary>Left to itself, .NET would translate a function on the thread that first calls it.</summary>
+    [Fact]
+    public void Machine_code_is_generated_by_the_thread_that_compiles()
+    {
+        PythonScript script = PythonScript.Compile("while True: pass");
+        // The first round gets the compiler's own methods translated.
+        long[] translated = [TranslateMain(), TranslateMain()];
+        Assert.True(translated[1] > 0);
+
+        long TranslateMain()
+        {
+            var waiting = new Queue<Action>();
+            new JitEngine(waiting.Enqueue, hotFuel: 1).Run(new Machine(Verify(script)), 100, []);
+            Action compile = Assert.Single(waiting);
+            long before = System.Runtime.JitInfo.GetCompiledMethodCount(currentThread: true);
+            compile();
+            return System.Runtime.JitInfo.GetCompiledMethodCount(currentThread: true) - before;
+        }
+    }
+
     private static TheoryData<string> In(params string[] folders) =>
     [
         .. from folder in folders

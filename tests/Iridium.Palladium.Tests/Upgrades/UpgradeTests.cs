@@ -10,6 +10,29 @@ public class UpgradeTests(ITestOutputHelper output)
     private const string Cards = "class Card:\n def name(self): return 'old'\ncards = []\ndef use(): cards.append(Card())\ndef show(): return [card.name() for card in cards]\n";
 
     [Fact]
+    public void Lookups_that_were_cached_before_an_upgrade_find_the_new_members()
+    {
+        const string Source = """
+            class Base:
+                rate = 1
+                def __init__(self): self.made = 1
+                def name(self): return 1
+            class Derived(Base): pass
+            items = []
+            def use(): items.append(Derived())
+            def watch():
+                while True: yield items[0].rate, Derived.rate, items[0].name(), Derived().made
+            watcher = watch()
+            def show(): return next(watcher)
+            """;
+        var program = new UpgradedProgram(Source);
+        program.Call("use");
+        for (int turn = 0; turn < 3; turn++) Assert.Equal("(1, 1, 1, 1)", program.Call("show"));
+        program.Upgrade(Source.Replace("1", "2", StringComparison.Ordinal));
+        Assert.Equal("(2, 2, 2, 2)", program.Call("show"));
+    }
+
+    [Fact]
     public void A_removed_variable_is_set_aside_and_comes_back_unless_it_is_pruned()
     {
         var program = new UpgradedProgram(Cards);

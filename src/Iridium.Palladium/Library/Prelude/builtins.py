@@ -399,7 +399,7 @@ def reversed_items(source):
 # Sorting
 
 def sorted_by_key(source, key, is_reversed):
-    items = [item for item in source]
+    items = list(source)
     return _sort_by_keys(items, items if key is None else _keys_of(key, items) or [key(item) for item in items], is_reversed)
 
 

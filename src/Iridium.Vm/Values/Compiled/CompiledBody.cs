@@ -89,11 +89,11 @@ internal sealed unsafe class CompiledBody
     {
         Op* op = _start + at;
         (int depth, int shallowest) = (machine.Depth, machine.Shallowest);
-        if (machine.Register(op->B).Ref is not GeneratorObject { Body.Compiled: { } code } generator || depth >= machine.MaxDirectCallDepth
+        if (machine.Register(op->B).Ref is not GeneratorObject generator || depth >= machine.MaxDirectCallDepth
             || !machine.TryResume(generator, op, fuel + (long)_start))
             return Execute(machine, fuel, at);
         machine.Shallowest = depth;
-        if (machine.Budget > (long)machine.Next) code.Run(machine);
+        if (machine.Budget > (long)machine.Next) machine.Program.CompiledAt(machine.Next)?.Run(machine);
         bool hasItem = machine.Next == op + 1 && machine.Depth == depth && !machine.HasPending && CanContinue(machine, depth);
         int next = hasItem ? at + 1 : Reenter(machine, depth);
         machine.Shallowest = Math.Min(machine.Shallowest, shallowest);

@@ -31,6 +31,7 @@ internal sealed class LibraryIndex
         SetFastPath(library.Members.GetValueOrDefault(Classes.Int), "__new__", FastPath.NewInteger);
         SetFastPath(library.Members.GetValueOrDefault(Classes.Range), "__new__", FastPath.NewRange);
         SetFastPath(library.Members.GetValueOrDefault(Classes.Type), "__new__", FastPath.TypeOf);
+        SetFastPath(library.Members.GetValueOrDefault(Classes.Super), "__new__", FastPath.NewSuper);
         SetFastPath(library.BuiltIns, "abs", FastPath.Absolute);
         SetFastPath(library.BuiltIns, "min", FastPath.Minimum);
         SetFastPath(library.BuiltIns, "max", FastPath.Maximum);

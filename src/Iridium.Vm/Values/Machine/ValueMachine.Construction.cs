@@ -31,6 +31,9 @@ public sealed unsafe partial class ValueMachine
             case FastPath.NewRange when type == Classes.Range && arguments is [{ IsInteger: true, Bits: < long.MaxValue }] or [{ IsInteger: true, Bits: > 0 }, { IsInteger: true }]:
                 Meter.Take(IteratorBytes);
                 return new RangeObject(arguments.Length == 1 ? 0 : arguments[0].Bits, arguments[^1].Bits, 1);
+            case FastPath.NewSuper when arguments is [{ Ref: ClassObject after }, { Ref: InstanceObject self }] && self.Class.IsSubclassOf(after):
+                Meter.Take(IteratorBytes);
+                return new SuperObject(after, self, self.Class);
             case FastPath.TypeOf when type == Classes.Type && arguments is [var value] && value.Object is null or ListObject or TupleObject or DictObject or InstanceObject:
                 return Classes.Of(value);
             default:

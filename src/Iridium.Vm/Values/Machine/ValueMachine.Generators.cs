@@ -145,6 +145,16 @@ public sealed unsafe partial class ValueMachine
     [MethodImpl(MethodImplOptions.NoInlining)]
     internal bool TryResume(GeneratorObject generator, Op* op, long budget)
     {
+        if (!TryReopen(ReturnKind.Next, generator, op, budget)) return false;
+        // Each level of `yield from` would do the same as its next instruction, unless the slice ends first.
+        while (Next->Plain == Opcode.Delegate && Budget > (long)Next && Register(Next->A).IsNone)
+            if (Register(Next->B).Ref is not GeneratorObject inner || !TryReopen(ReturnKind.Delegate, inner, Next, Budget)) break;
+        return true;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private bool TryReopen(ReturnKind kind, GeneratorObject generator, Op* op, long budget)
+    {
         if (generator is not { IsRunning: false, IsCompleted: false, Handled: null }) return false;
         FunctionBody body = generator.Body;
         Op* at = body.Start + generator.Instruction;
@@ -157,7 +167,7 @@ public sealed unsafe partial class ValueMachine
         frame.Call = op;
         frame.CallerBase = Base;
         frame.Top = top;
-        frame.Kind = ReturnKind.Next;
+        frame.Kind = kind;
         frame.IsSpecial = true;
         frame.Generator = generator;
         generator.IsRunning = true;
@@ -204,15 +214,18 @@ public sealed unsafe partial class ValueMachine
         return loop->E;
     }
 
-    /// <summary>The fast path of YIELD, when the resumer is a loop.</summary>
+    /// <summary>The fast path of YIELD, when the resumer is a loop or <c>next</c>, directly or through <c>yield from</c>.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     internal bool TryYield(Op* op, long budget)
     {
-        if (Frames[Depth] is not { Kind: ReturnKind.Next, Generator.IsAsynchronous: false }) return false;
+        int outermost = Depth;
+        while (Frames[outermost].Kind == ReturnKind.Delegate) outermost--;
+        if (Frames[Depth].Generator is not { IsAsynchronous: false } || Frames[outermost] is not { Kind: ReturnKind.Next or ReturnKind.Store, Generator: not null })
+            return false;
         ref Value item = ref Register(op->B);
         Next = op;
         Budget = budget;
-        Suspend();
+        while (Depth >= outermost) Suspend();
         FastPaths.Copy(ref Register(Next++->A), ref item);
         return true;
     }

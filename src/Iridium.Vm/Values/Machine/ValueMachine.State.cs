@@ -85,9 +85,10 @@ public sealed unsafe partial class ValueMachine
         VisitRegisters(fields);
         // Most slots belong to modules that were not imported.
         (int globals, int modules) = ((Continues ?? Program).Globals.Length, (Continues ?? Program).Modules.Length);
-        for (int slot = 0; (slot = NextBound(fields, slot, globals, at => Globals[at].IsBound)) < globals; slot++)
+        Func<int, bool> isBound = at => Globals[at].IsBound, isImported = at => Modules[at] is not null;
+        for (int slot = 0; (slot = NextBound(fields, slot, globals, isBound)) < globals; slot++)
             fields.Visit(ref Globals[slot]);
-        for (int number = 0; (number = NextBound(fields, number, modules, at => Modules[at] is not null)) < modules; number++)
+        for (int number = 0; (number = NextBound(fields, number, modules, isImported)) < modules; number++)
             fields.Visit(ref Modules[number]);
         VisitLibraryModules(fields);
         VisitPending(fields);

@@ -53,7 +53,18 @@ def nested(depth):
     return depth
 
 
+def relay(source):
+    yield from source
+
+
 print(list(nested(4)))
+chain = relay(relay(produce(*range(5))))
+print(next(chain), [item for item in relay(chain)], list(relay(relay([1, 2]))))
+chain = relay(relay(failing()))
+for item in chain:
+    if item == 3:
+        chain.close()
+print(item)
 
 for source in ("", "héllo wörld", "a\U0001F600b\U0001F600c", [1, 2, 3, 4], list(range(40))):
     print([len(source[low:high]) for low in (None, -99, -2, 1, 99) for high in (None, -1, 3)], source[1:3], source[-2:])
