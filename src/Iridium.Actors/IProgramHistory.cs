@@ -130,8 +130,14 @@ public enum TimelineEntryKind
     /// <summary>A script read a line.</summary>
     Input,
 
-    /// <summary>The program moved to another version.</summary>
+    /// <summary>The program was upgraded to another version.</summary>
     Upgrade,
+
+    /// <summary>The program continued on another node. The entry's name is <c>recovered</c> if the previous node had failed, and otherwise <c>moved</c>.</summary>
+    Move,
+
+    /// <summary>The program was restored to an earlier point.</summary>
+    Restore,
 }
 
 /// <summary>One thing that a program did. All its texts are shortened, and are untrusted.</summary>
@@ -149,6 +155,9 @@ public sealed record TimelineEntry(TimelineEntryKind Kind, string Name, long Sta
 
     /// <summary>How it failed; <see langword="null"/> if it did not.</summary>
     public ProgramFailure? Failure { get; init; }
+
+    /// <summary>For a move, the alias of the new owner node; otherwise <see langword="null"/>.</summary>
+    public string? Node { get; init; }
 
     /// <summary>When it began. For a call, this is when the program accepted it.</summary>
     public DateTimeOffset Time { get; init; }

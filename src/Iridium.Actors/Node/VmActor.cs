@@ -266,7 +266,10 @@ internal sealed class VmActor : UntypedActor, IWithTimers
         else Start(_journal.Recover(ContextOf(), program), program.OutputEnd);
     }
 
-    private ProgramContext ContextOf() => new(_activation.Id, _activation.Template, _activation.Image, _node.Host, _node.Options);
+    private ProgramContext ContextOf() => new(_activation.Id, _activation.Template, _activation.Image, _node.Host, _node.Options)
+    {
+        Node = _node.Alias, IsFailover = _activation.Record.State.Owner is not null,
+    };
 
     private void Start(ProgramRuntime runtime, long outputStart)
     {

@@ -1,4 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
+using System.IO.Hashing;
+using System.Text;
 using Google.Protobuf;
 
 namespace Iridium.Actors.Runtime;
@@ -27,6 +29,9 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
     /// <summary>The engine that wrote the latest entry.</summary>
     public Engine Engine { get; private set; } = snapshot.Identity.Engine;
 
+    /// <summary>The <see cref="Identity.Node"/> that wrote the latest entry.</summary>
+    public uint Node { get; private set; } = snapshot.Identity.Node;
+
     public long SequenceNr { get; private set; } = sequenceNr;
 
     /// <summary>Whether recovery is over, and new events are recorded.</summary>
@@ -34,12 +39,15 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
 
     public bool HasMoreToReplay => _replay.Count > 0 || _readsLeft > 0 || Progress.IsBehind;
 
+    public static uint HashOf(string alias) => alias.Length == 0 ? 0 : XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(alias));
+
     public void Load(JournalEntry entry)
     {
         SequenceNr++;
         foreach (ProgramEvent recorded in entry.Events)
         {
             if (recorded.EngineChanged is { } engine) Engine = engine;
+            else if (recorded.Moved is { } move) Node = HashOf(move.Node);
             else if (recorded.Created is null) _replay.Enqueue(recorded);
         }
         if (entry.Progress is not { } progress) return;
@@ -75,6 +83,14 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
     {
         IsLive = true;
         if (!Engine.Equals(Engine.Current)) Record(new ProgramEvent { EngineChanged = Engine = Engine.Current });
+    }
+
+    /// <summary>Records a move if the program last ran on another node.</summary>
+    public void NoteOwner(string alias, bool isFailover, long position)
+    {
+        (uint previous, Node) = (Node, HashOf(alias));
+        if (previous != 0 && previous != Node)
+            Record(new ProgramEvent { Moved = new Move { Node = alias, IsFailover = isFailover, Steps = Progress.Steps, Position = position } });
     }
 
     /// <summary>Sets the time for what follows. The program reads one time until the next call of this method.</summary>

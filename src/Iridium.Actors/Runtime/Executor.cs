@@ -246,7 +246,7 @@ internal sealed class Executor : IExecutionState
 
     public void Save(ProgramSnapshot snapshot)
     {
-        snapshot.Identity = new Identity(_identity) { Engine = _log.Engine };
+        snapshot.Identity = new Identity(_identity) { Engine = _log.Engine, Node = _log.Node };
         (snapshot.Machine, snapshot.RandomNumbers, snapshot.Exit) = (Current!.Save(), _random.Position, RunExit);
         (snapshot.Failures, snapshot.Run) = (Failures.Count, Run);
         snapshot.RecentRestarts.AddRange(_recentRestarts);

@@ -12,6 +12,11 @@ internal sealed record HistorySegment(ProgramContext Context, HistoryItem? Snaps
     /// <summary>When it starts.</summary>
     public DateTimeOffset Time => Snapshot?.Time ?? Entries[0].Time;
 
+    /// <summary>The deployment's version that it runs. Reading it restores no machine.</summary>
+    public int Version => Context.For(Snapshot is { } snapshot
+        ? SnapshotHeader.Parser.WithDiscardUnknownFields(true).ParseFrom(snapshot.Data.Span).Identity
+        : JournalEntry.Parser.ParseFrom(Entries[0].Data.Span).Events[0].Created).Template.Version;
+
     /// <param name="snapshots">In order.</param>
     /// <param name="entries">In order. Whole segments may be missing.</param>
     /// <exception cref="InvalidDataException">There is no history.</exception>

@@ -13,6 +13,12 @@ internal sealed record ProgramContext(ProgramId Id, Template Template, VerifiedI
 
     public VerifiedImage? Image { get; set; } = Image;
 
+    /// <summary>The alias of the owner node; empty for a copy.</summary>
+    public string Node { get; init; } = "";
+
+    /// <summary>Whether the previous owner did not release the program.</summary>
+    public bool IsFailover { get; init; }
+
     /// <summary>The other versions that the program's history ran on, by <see cref="Template.Hash"/>. Only a replay of that history needs them.</summary>
     public IReadOnlyDictionary<string, ProgramVersion>? OtherVersions { get; init; }
 

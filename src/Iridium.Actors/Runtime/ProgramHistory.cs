@@ -52,7 +52,7 @@ internal sealed class ProgramHistory : IProgramHistory
             GoTo(entry.Kind is TimelineEntryKind.Call or TimelineEntryKind.Timer ? entry.Start + 1 : entry.Start);
             // A wait begins in the middle of its line, and a call can begin in the library.
             if (isWait) stepper.Back(_ => true);
-            else if (entry.Kind != TimelineEntryKind.Upgrade && Frames.IsEmpty) stepper.Forward(_ => true);
+            else if (entry.Kind is TimelineEntryKind.TopLevel or TimelineEntryKind.Call or TimelineEntryKind.Timer && Frames.IsEmpty) stepper.Forward(_ => true);
         }
     }
 

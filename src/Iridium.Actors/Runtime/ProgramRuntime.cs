@@ -151,7 +151,7 @@ internal sealed class ProgramRuntime
     /// <param name="secret">At least 16 bytes from a cryptographic generator.</param>
     public static ProgramRuntime Create(ProgramContext context, byte[] secret, RecordedLimits limits)
     {
-        var identity = new Identity { Secret = secret.ToByteString(), Limits = limits, Engine = Engine.Current, Template = context.Template.Hash };
+        var identity = new Identity { Secret = secret.ToByteString(), Limits = limits, Engine = Engine.Current, Template = context.Template.Hash, Node = EventLog.HashOf(context.Node) };
         var runtime = new ProgramRuntime(context.For(identity), new ProgramSnapshot { Identity = identity }, 0, 0);
         runtime._log.Record(new ProgramEvent { Created = identity });
         return runtime;
@@ -187,6 +187,7 @@ internal sealed class ProgramRuntime
     {
         _gate.RequireCommit();
         _log.GoLive();
+        if (_context.Node.Length > 0) _log.NoteOwner(_context.Node, _context.IsFailover, _executor.Fuel);
         _log.Advance(now);
         _inbox.DropResultsBefore((now - _context.Options.Store.ResultRetention).ToUnixTimeMilliseconds());
         if (skipsCall) _executor.SkipCall();

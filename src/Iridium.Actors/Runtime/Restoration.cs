@@ -39,6 +39,7 @@ internal static class Restoration
         (past.Machine.HostCalls, past.Machine.Fuel) = (present.Machine.HostCalls + NumberGap, present.Machine.Fuel + 1);
         (past.Messages, past.DelayedCalls, past.RandomNumbers) = (present.Messages + NumberGap, present.DelayedCalls, present.RandomNumbers + NumberGap);
         (past.Progress, past.Clock, past.OutputEnd, past.Identity.Engine) = (present.Progress, present.Clock, present.OutputEnd, present.Identity.Engine);
+        past.Identity.Node = present.Identity.Node;
         (past.Calls, past.Failures, past.Run) = (present.Calls, present.Failures, present.Run);
         if (past.Pending is { Message: > 0 }) past.Pending.Message = ++past.Messages;
         if (past.Loop is not { } loop) return;

@@ -40,17 +40,26 @@ internal sealed class Timeline(IReadOnlyList<HistorySegment> segments, IEngine e
                 if (mark.IsEnd) yield return Complete(mark, FindStart(segment, index, cancellationToken));
                 else if (open == 0 && !HasGapAfter(segment)) yield return mark.Describe();
             }
-            if (segment > 0 && (VersionOf(segment - 1), VersionOf(segment), segments[segment]) is var (from, to, next) && from != to)
-            {
-                yield return new TimelineEntry(TimelineEntryKind.Upgrade, $"version {from} to {to}", next.Position, next.Position)
-                {
-                    Time = next.Time, Version = to, SequenceNr = next.Snapshot!.Value.SequenceNr,
-                };
-            }
+            if (segment > 0 && ChangeBefore(segment) is { } change) yield return change;
         }
     }
 
-    private int VersionOf(int segment) => _versions[segment] ??= segments[segment].Restore().Version;
+    /// <summary>Returns the upgrade or restore whose snapshot starts a segment; null if there is none.</summary>
+    private TimelineEntry? ChangeBefore(int segment)
+    {
+        (int from, int to, HistorySegment next) = (VersionOf(segment - 1), VersionOf(segment), segments[segment]);
+        VersionChange? restore = segments[segment - 1].Entries is [.., var last]
+            ? JournalEntry.Parser.ParseFrom(last.Data.Span).Events.LastOrDefault(happened => happened.Restored is not null)?.Restored : null;
+        if (restore is null && from == to) return null;
+        return new TimelineEntry(
+            restore is null ? TimelineEntryKind.Upgrade : TimelineEntryKind.Restore,
+            restore is null ? $"version {from} to {to}" : $"restored to event {restore.Point}, on version {to}", next.Position, next.Position)
+        {
+            Time = next.Time, Version = to, SequenceNr = next.Snapshot!.Value.SequenceNr,
+        };
+    }
+
+    private int VersionOf(int segment) => _versions[segment] ??= segments[segment].Version;
 
     /// <summary>Whether entries were pruned after a segment, so that what started in it may have ended unseen.</summary>
     private bool HasGapAfter(int segment) => segments.Skip(segment).SkipLast(1).Any(later => later.Entries.Count == 0);
@@ -100,6 +109,7 @@ internal sealed class Timeline(IReadOnlyList<HistorySegment> segments, IEngine e
         private readonly HistorySegment _segment;
         private readonly ProgramRuntime _runtime;
         private readonly Queue<(long Steps, HistoryItem Entry)> _commits;
+        private readonly Queue<(Move Move, DateTimeOffset Time)> _moves;
         private readonly (long Position, long Steps) _limit;
         private readonly DataPreview _preview;
         private DateTimeOffset _now;
@@ -107,7 +117,13 @@ internal sealed class Timeline(IReadOnlyList<HistorySegment> segments, IEngine e
         public Recorder(HistorySegment segment, long endPosition, long endSteps)
         {
             (_segment, _runtime, _limit, _now) = (segment, segment.Restore(), (endPosition, endSteps), segment.Time);
-            _commits = new(segment.Entries.Select(entry => (JournalEntry.Parser.ParseFrom(entry.Data.Span).Progress?.Steps ?? 0, entry)));
+            (_commits, _moves) = ([], []);
+            foreach (HistoryItem item in segment.Entries)
+            {
+                JournalEntry entry = JournalEntry.Parser.ParseFrom(item.Data.Span);
+                _commits.Enqueue((entry.Progress?.Steps ?? 0, item));
+                foreach (ProgramEvent happened in entry.Events.Where(happened => happened.Moved is not null)) _moves.Enqueue((happened.Moved, item.Time));
+            }
             (_runtime.Observer, _preview) = (this, new DataPreview(new Machine(Machine.Image)));
             if (segment.Snapshot is null) Begin(TopLevelKey, _now, Entry(TimelineEntryKind.TopLevel, segment.Context.Template.File));
         }
@@ -138,6 +154,7 @@ internal sealed class Timeline(IReadOnlyList<HistorySegment> segments, IEngine e
             {
                 // A call that reaches a limit need not do so at the same instruction again. The next segment continues after it.
             }
+            AddMoves(long.MaxValue, long.MaxValue);
         }
 
         public void CallStarted(Call call)
@@ -209,6 +226,7 @@ internal sealed class Timeline(IReadOnlyList<HistorySegment> segments, IEngine e
         {
             // A snapshot at the position of a host call was taken while it was in flight, and one at the position of a call before it started.
             long fuel = _runtime.Execution.Fuel;
+            AddMoves(_runtime.Steps, fuel - 1);
             if (fuel < _limit.Position || _limit.Steps == long.MaxValue || (fuel == _limit.Position && entry.Kind == TimelineEntryKind.HostCall))
                 Marks.Add(new Mark(key, IsEnd: false, time, describe ?? (() => entry)));
         }
@@ -216,9 +234,22 @@ internal sealed class Timeline(IReadOnlyList<HistorySegment> segments, IEngine e
         private void Finish(object key, TimelineEntry entry, Func<TimelineEntry, TimelineEntry> describe)
         {
             if (_runtime.Steps >= _limit.Steps) return;
+            AddMoves(_runtime.Steps, long.MaxValue);
             (long position, HistoryItem? commit) = (Position, Commit());
             _now = Latest(_now, commit?.Time ?? _now);
             Marks.Add(new Mark(key, IsEnd: true, commit?.Time, () => describe(entry with { End = position, SequenceNr = commit?.SequenceNr })));
+        }
+
+        /// <summary>Marks the moves that happened by this point.</summary>
+        private void AddMoves(long steps, long position)
+        {
+            while (_moves.TryPeek(out (Move Move, DateTimeOffset Time) next) && next.Move.Steps <= steps && next.Move.Position <= position)
+            {
+                (Move move, DateTimeOffset time) = _moves.Dequeue();
+                long at = Math.Min(move.Position, _limit.Position);
+                var entry = new TimelineEntry(TimelineEntryKind.Move, move.IsFailover ? "recovered" : "moved", at, at) { Node = move.Node, Time = time, Version = _runtime.Version };
+                Marks.Add(new Mark(new Unpaired(), IsEnd: true, time, () => entry));
+            }
         }
 
         /// <summary>Returns the journal entry that includes the step that is being taken; null if there is none yet.</summary>

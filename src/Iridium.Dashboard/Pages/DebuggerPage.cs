@@ -145,7 +145,7 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
     private Html Calls()
     {
         (var later, List<TimelineEntry> earlier) = (new Queue<TimelineEntry>(), []);
-        foreach (TimelineEntry entry in history.GetTimeline(visit.Cancellation).Where(entry => entry.Kind is not (TimelineEntryKind.HostCall or TimelineEntryKind.Input)))
+        foreach (TimelineEntry entry in history.GetTimeline(visit.Cancellation).Where(entry => entry.Kind is not (TimelineEntryKind.HostCall or TimelineEntryKind.Input or TimelineEntryKind.Move)))
         {
             if (entry.Start >= history.Position && entry.Start > history.Start) later.Enqueue(entry);
             else earlier.Add(entry);

@@ -27,6 +27,8 @@ internal static class ProgramActions
                 <select name="to" aria-label="Node to move to">{Each(nodes, node => H($"<option>{node}</option>"))}</select><button>Move</button></form>
               """)}
             {(isAdmin && program.Status == ProgramStatus.Faulted ? Button(visit.Link("resume", id), "Resume", $"Let {id.Name} run again? It may crash its node again.") : None)}
+            {(isAdmin && program.Status == ProgramStatus.Faulted
+                ? Button(visit.Link("resume", id, ("skip", 1)), "Skip the call", $"Fail the call that caused the fault, and let {id.Name} run again?") : None)}
             {(isAdmin && !program.HasEnded ? Button(visit.Link("terminate", id), "Terminate", $"Terminate {id.Name}? It stops for good, and its data is kept.", "danger") : None)}
             {(isAdmin && id.Node is null ? Button(visit.Link("delete", id), "Delete", $"Delete {id.Name} with its state and history? This cannot be undone.", "danger") : None)}
             """);
@@ -111,7 +113,7 @@ internal static class ProgramActions
 
     public static async Task<Html> ResumeAsync(Visit visit)
     {
-        await visit.Program.ResumeAsync(skip: false, visit.Cancellation);
+        await visit.Program.ResumeAsync(skip: visit.Text("skip") is not null, visit.Cancellation);
         return Done(H($"The program was resumed."));
     }
 
@@ -131,6 +133,7 @@ internal static class ProgramActions
     {
         visit.AuditDetail = $"to {visit.Field("to")}";
         await visit.Program.RestoreAsync(RestorePoint.Parse(visit.Field("to")), visit.Cancellation);
+        visit.Histories.Invalidate(visit.Program.Id);
         return Done(H($"The program was restored."));
     }
 

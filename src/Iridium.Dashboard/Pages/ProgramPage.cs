@@ -99,6 +99,10 @@ internal static class ProgramPage
     public static string CallText(TimelineEntry entry) =>
         entry.Kind is TimelineEntryKind.Call or TimelineEntryKind.Timer or TimelineEntryKind.HostCall ? $"{entry.Name}({entry.Arguments})" : entry.Name;
 
+    /// <summary>An identity that is bound to a tenant learns nothing about the cluster's nodes.</summary>
+    private static string MoveText(Visit visit, TimelineEntry move) =>
+        (visit.SeesCluster ? move.Node : "another node") is var node && move.Name == "recovered" ? $"recovered on {node} after a node failure" : $"moved to {node}";
+
     private static Html EntryRow(Visit visit, ProgramId program, TimelineEntry entry)
     {
         string kind = entry.Kind switch { TimelineEntryKind.TopLevel => "Start", TimelineEntryKind.HostCall => "Host", var other => $"{other}" };
@@ -107,7 +111,7 @@ internal static class ProgramPage
             : When(entry.Result is not (null or "None"), $"""<code class="muted clip">→ {entry.Result}</code>""");
         return H($"""
             <li class="is-{kind.ToLowerInvariant()} {(entry.Failure is null ? "" : "failed")}"><a href="{visit.Link("debug", program, ("do", "entry"), ("at", entry.Start), ("end", entry.End))}" title="Open in the debugger">
-              <span class="kind">{kind}</span><span class="grow"><code class="clip">{CallText(entry)}</code>{outcome}</span>
+              <span class="kind">{kind}</span><span class="grow"><code class="clip">{(entry.Kind == TimelineEntryKind.Move ? MoveText(visit, entry) : CallText(entry))}</code>{outcome}</span>
               <span class="muted num wide">{(entry.Duration is { } duration ? Duration(duration) : "")}</span>{Time(entry.Time)}</a></li>
             """);
     }

@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace Iridium.Dashboard.Web;
 
 /// <summary>
@@ -10,10 +12,19 @@ internal sealed class HistoryCache
 
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(5);
 
+    private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(10);
+
     private readonly List<Entry> _entries = [];
     private ITimer? _expiry;
 
-    private sealed record Entry(ProgramDescription Program, IProgramHistory History);
+    private sealed record Entry(ProgramDescription Program, IProgramHistory History)
+    {
+        private readonly long _loadedAt = Stopwatch.GetTimestamp();
+
+        /// <summary>A move or a restore uses no fuel, so even a history that has reached the program's fuel is trusted only briefly.</summary>
+        public bool IsCurrent(ProgramDescription program) =>
+            (Program.Version, Program.Node) == (program.Version, program.Node) && History.End >= program.Fuel && Stopwatch.GetElapsedTime(_loadedAt) < MaxAge;
+    }
 
     /// <summary>Lends a history to a function, on a pool thread. A history is not thread-safe, so it leaves the cache meanwhile.</summary>
     /// <param name="position">The position that is needed; null for the program's latest state.</param>
@@ -23,7 +34,7 @@ internal sealed class HistoryCache
         lock (_entries)
         {
             entry = _entries.Find(one => one.Program.Id == program.Id && one.Program.CreatedAt == program.CreatedAt
-                && (position < one.History.End || (one.Program.Version == program.Version && one.History.End >= program.Fuel)));
+                && (position < one.History.End || one.IsCurrent(program)));
             if (entry is not null) _entries.Remove(entry);
         }
         entry ??= new Entry(program, await visit.Client.GetProgram(program.Id).OpenHistoryAsync(visit.Cancellation));
@@ -36,6 +47,12 @@ internal sealed class HistoryCache
             (_expiry ??= TimeProvider.System.CreateTimer(_ => Clear(), null, IdleTimeout, Timeout.InfiniteTimeSpan)).Change(IdleTimeout, Timeout.InfiniteTimeSpan);
         }
         return result;
+    }
+
+    /// <summary>Drops a program's history after a change that the next page must show.</summary>
+    public void Invalidate(ProgramId program)
+    {
+        lock (_entries) _entries.RemoveAll(entry => entry.Program.Id == program);
     }
 
     private void Clear()

@@ -172,7 +172,7 @@ internal sealed class HistoryDebugger(string name, IProgramHistory history)
 
     private static string TextOf(TimelineEntry entry) =>
         Invariant($"{entry.Start,10}  {(entry.Kind == TimelineEntryKind.HostCall ? "  " : "")}{entry.Name}")
-        + (entry.Kind is TimelineEntryKind.Call or TimelineEntryKind.Timer or TimelineEntryKind.HostCall ? $"({entry.Arguments})" : "")
+        + (entry.Kind is TimelineEntryKind.Call or TimelineEntryKind.Timer or TimelineEntryKind.HostCall ? $"({entry.Arguments})" : entry.Node is { } node ? $" ({node})" : "")
         + (entry.Failure is { } failure ? $" raised {failure.Message}" : entry.Result is { } result ? $" -> {result}" : entry.End is null ? " (in flight)" : "");
 
     private static string[] LinesOf(ProgramFrame frame) => frame.Source.Split(["\r\n", "\n", "\r"], StringSplitOptions.None);

@@ -116,6 +116,11 @@ public sealed class MultiNodeSpec : IAsyncLifetime
         await load;
         Assert.Equal("1\n3\ndone\n", await printed);
         Assert.Equal(ProgramStatus.Lost, (await lost).Status);
+        string[] timeline = [.. (await till.OpenHistoryAsync()).GetTimeline().Where(entry => entry.Kind != TimelineEntryKind.TopLevel).Select(entry => $"{entry.Name} {entry.Node ?? entry.Result}")];
+        Assert.Equal(["input ", "input 2", "recovered a", "input 1"], timeline);
+        await counter.Call("add", 0);
+        string[] moves = [.. (await counter.OpenHistoryAsync()).GetTimeline().Where(entry => entry.Kind == TimelineEntryKind.Move).Select(entry => $"{entry.Name} {entry.Node}")];
+        Assert.Equal(["recovered a", "moved c"], moves[..2]);
     }
 
     /// <summary>Case 8, and row 23 of the reliability table.</summary>

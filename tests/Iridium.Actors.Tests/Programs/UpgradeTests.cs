@@ -254,6 +254,7 @@ public sealed class UpgradeTests : IDisposable
         history.GoTo(history.Start);
         history.GoTo(history.End);
         Assert.Equal(history.End, history.Position);
+        Assert.Equal([TimelineEntryKind.Restore, TimelineEntryKind.Upgrade], history.GetTimeline().Select(entry => entry.Kind).Where(kind => kind >= TimelineEntryKind.Upgrade));
         await Assert.ThrowsAsync<ProgramRejectedException>(() => counter.RestoreAsync(RestorePoint.AtEvent(1000)));
 
         await DeployAsync(node, Counter(3) + Migration);

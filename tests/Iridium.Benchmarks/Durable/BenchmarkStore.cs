@@ -1,4 +1,5 @@
 using System.Data.Common;
+using Iridium.Actors;
 using Microsoft.Data.Sqlite;
 using Npgsql;
 
@@ -31,6 +32,18 @@ internal sealed class BenchmarkStore : IDisposable
         ? "SELECT SUM(pg_total_relation_size(oid)) FROM pg_class WHERE relkind = 'r' AND relnamespace = to_regnamespace(current_schema())"
         : "SELECT page_count * page_size FROM pragma_page_count(), pragma_page_size()"));
 
+    /// <summary>Adds passivated copies of one instance's catalog row, because creating a million instances takes minutes. The copies have no state.</summary>
+    /// <param name="first">The first instance id, which also makes the key.</param>
+    public void CopyCatalogRow(string program, int count, int first = 1)
+    {
+        const string Same = "tenant, origin, created_at, epoch, exit_code, restarts, calls, fuel, memory_bytes, failures, billed_bytes, billed_sequence, held_version, last_failure";
+        Execute($"""
+            WITH RECURSIVE numbers(n) AS (SELECT {first} UNION ALL SELECT n + 1 FROM numbers WHERE n < {first + count - 1})
+            INSERT INTO iridium_program (instance, name, status, {Same})
+            SELECT n, '{program.Split('/')[0]}/' || (10000000 + n), {(int)ProgramStatus.Passivated}, {Same} FROM numbers, iridium_program WHERE name = '{program}'
+            """);
+    }
+
     public object? Execute(string sql)
     {
         using DbConnection connection = IsPostgreSql
@@ -38,7 +51,7 @@ internal sealed class BenchmarkStore : IDisposable
             : new SqliteConnection($"Data Source={Location};Pooling=false");
         connection.Open();
         using DbCommand command = connection.CreateCommand();
-        command.CommandText = sql;
+        (command.CommandText, command.CommandTimeout) = (sql, 0);
         return command.ExecuteScalar();
     }
 

@@ -123,18 +123,13 @@ internal sealed class RolloutBenchmark : IBenchmark
         yield return Duel.Once("failed calls", "calls", () => failures, "0");
     }
 
-    /// <summary>Creating the instances would take minutes, so their catalog rows are copies of one. A deploy reads nothing else of them.</summary>
+    /// <summary>A deploy reads nothing of a passivated instance but its catalog row.</summary>
     private IEnumerable<Figure> Passivated(IIridiumClient client, BenchmarkStore store, BenchmarkOptions options)
     {
-        const string Same = "tenant, origin, created_at, epoch, exit_code, restarts, calls, fuel, memory_bytes, failures, billed_bytes, billed_sequence, held_version";
         int count = options.Scaled(1_000_000);
         Deploy(client, "idle");
         CallAll(client, "idle", 1, 1);
-        store.Execute($"""
-            WITH RECURSIVE numbers(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers WHERE n < {count})
-            INSERT INTO iridium_program (instance, name, status, {Same})
-            SELECT n, 'idle/' || (10000000 + n), {(int)ProgramStatus.Passivated}, {Same} FROM numbers, iridium_program WHERE name = 'idle/0'
-            """);
+        store.CopyCatalogRow("idle/0", count);
         yield return Duel.Run($"deploy to {count} passivated instances, no plan", "s", options.Rounds, () => Deploy(client, "idle"), "1").Single();
         yield return Duel.Once("count them by version", "s", () => Seconds(() => client.GetDeploymentHandle("idle").GetStatusAsync().Wait()));
     }

@@ -1,11 +1,13 @@
 using System.Net;
 using Iridium.Actors;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Iridium.Node.Tests.Dashboard;
 
 /// <summary>Who can see and do what in a mounted dashboard.</summary>
-public sealed class DashboardAccessTests(DashboardHost host) : IClassFixture<DashboardHost>
+[Collection(nameof(DashboardHost))]
+public sealed class DashboardAccessTests(DashboardHost host)
 {
     [Theory]
     [InlineData("")]
@@ -83,6 +85,49 @@ public sealed class DashboardAccessTests(DashboardHost host) : IClassFixture<Das
         Assert.Equal("./ui/", (await client.GetAsync("ops/ui")).Headers.Location?.OriginalString);
         Assert.Equal(HttpStatusCode.OK, (await client.GetAsync("ops/ui/")).StatusCode);
         Assert.Equal(HttpStatusCode.Forbidden, (await client.PostAsync("ops/ui/delete?name=notes/of-acme", Form("", ""))).StatusCode);
+    }
+
+    /// <summary>The routes come from the host, so that one that is added later is covered too.</summary>
+    [Fact]
+    public async Task Every_form_rejects_forged_requests_other_tenants_and_identities_without_its_role()
+    {
+        string[] forms = [.. host.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
+            .Where(endpoint => endpoint.Metadata.GetMetadata<HttpMethodMetadata>()?.HttpMethods is ["POST"])
+            .Select(endpoint => endpoint.RoutePattern.RawText!).Where(route => route.StartsWith("/ops/ui/", StringComparison.Ordinal)).Select(route => route["/ops/ui/".Length..])];
+        using HttpClient admin = await LogInAsync("admin"), reader = await LogInAsync("read"), plainForm = await LogInAsync("admin"), otherSite = await LogInAsync("admin");
+        plainForm.DefaultRequestHeaders.Clear();
+        otherSite.DefaultRequestHeaders.Add("Origin", "http://127.0.0.1:1");
+
+        Assert.Contains("delete", forms);
+        foreach (string form in forms)
+        {
+            (HttpClient Client, string Address)[] attempts =
+            [
+                (plainForm, $"ops/ui/{form}?name=notes"), (otherSite, $"ops/ui/{form}?name=notes"), (admin, $"ops/ui/{form}?name=notes&tenant=rival"),
+                .. form == "query" ? [] : new[] { (reader, $"ops/ui/{form}?name=notes"), (admin, $"view/{form}?name=notes") },
+            ];
+            foreach ((HttpClient client, string address) in attempts)
+                Assert.Equal((address, HttpStatusCode.Forbidden), (address, (await client.PostAsync(address, Form("to", "1"))).StatusCode));
+        }
+    }
+
+    [Fact]
+    public async Task Malformed_addresses_are_client_errors_and_never_become_markup()
+    {
+        using HttpClient client = await LogInAsync("admin");
+        string[] pages = ["programs?", "program?name=notes/of-acme&", "variables?name=notes/of-acme&", "debug?name=notes/of-acme&do=change&path=text&", "deployment?name=notes&", "editor?name=notes&"];
+        string[] parameters = ["name", "node", "tenant", "prefix", "after", "deployment", "version", "skip", "output", "path", "frame", "offset", "at", "end", "break", "file", "line"];
+
+        foreach (string address in
+            from page in pages
+            from parameter in parameters
+            from value in (string[])[DashboardHost.Hostile, "\0\n/../", $"{long.MaxValue}"]
+            select $"ops/ui/{page.Replace("?", $"?{parameter}={Uri.EscapeDataString(value)}&")}")
+        {
+            HttpResponseMessage response = await client.GetAsync(address);
+            string html = await response.Content.ReadAsStringAsync();
+            Assert.True((int)response.StatusCode < 500 && !html.Contains("<img src=x", StringComparison.Ordinal), $"{address}: {response.StatusCode}");
+        }
     }
 
     [Fact]

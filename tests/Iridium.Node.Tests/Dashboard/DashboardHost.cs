@@ -14,7 +14,7 @@ namespace Iridium.Node.Tests.Dashboard;
 
 /// <summary>
 /// An application behind a path base, with Blazor's services and endpoints and a login of its own. It mounts the dashboard three times: under
-/// its login, read-only, and with Iridium's tokens. It is a class fixture.
+/// its login, read-only, and with Iridium's tokens. It is a fixture.
 /// </summary>
 public sealed class DashboardHost : IAsyncLifetime
 {
@@ -88,3 +88,6 @@ public sealed class DashboardHost : IAsyncLifetime
         await _application.DisposeAsync();
     }
 }
+
+[CollectionDefinition(nameof(DashboardHost))]
+public sealed class DashboardCollection : ICollectionFixture<DashboardHost>;

@@ -1,0 +1,116 @@
+using System.Net;
+using System.Text.RegularExpressions;
+using Iridium.Actors;
+using Iridium.Palladium;
+
+namespace Iridium.Node.Tests.Dashboard;
+
+/// <summary>The debugger's page across an upgrade, for a call, a task and a script. Each step is checked by the source line that the page marks.</summary>
+[Collection(nameof(DashboardHost))]
+public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
+{
+    private readonly HttpClient _http = new(new HttpClientHandler { AllowAutoRedirect = false }) { BaseAddress = host.Address };
+    private string _place = "";
+
+    public Task InitializeAsync() => _http.GetAsync("login?role=read");
+
+    public Task DisposeAsync()
+    {
+        _http.Dispose();
+        return Task.CompletedTask;
+    }
+
+    [Fact]
+    public async Task A_failed_call_leads_back_to_a_line_of_the_previous_version()
+    {
+        const string Source = """
+            rate = 1
+            def set_rate(value):
+                global rate
+                rate = value  # VERSION
+            def divide():
+                return 1 // rate  # VERSION
+            """;
+        IProgramHandle program = await DeployAsync("rate", Source, "old");
+        await program.CallAsync<object>("set_rate", [0]);
+        await DeployAsync("rate", $"\n\n{Source}", "new");
+        await Assert.ThrowsAsync<UncaughtException>(() => program.CallAsync<object>("divide", []));
+
+        _place = "debug?name=rate";
+        Assert.Equal(["return 1 // rate  # new", "rate = value  # old", "return 1 // rate  # new", "rate = value  # old"], await StepAsync("failure", "change&path=rate", "step", "back"));
+    }
+
+    [Fact]
+    public async Task A_task_is_followed_from_its_old_code_into_a_new_function_and_back()
+    {
+        const string Source = """
+            import asyncio
+            approved = asyncio.Event()
+            def check():
+                raise KeyError()  # VERSION
+            async def place():
+                count = 1  # VERSION
+                await approved.wait()  # VERSION
+                check()  # VERSION
+            def approve():
+                approved.set()  # VERSION
+            """;
+        IProgramHandle program = await DeployAsync("task", Source, "old");
+        CallId placed = await program.SendAsync("place", []);
+        await program.QueryAsync<bool>("approved.is_set()");
+        await DeployAsync("task", $"\n\n{Source}", "new");
+        await program.CallAsync<object>("approve", []);
+        await Assert.ThrowsAsync<UncaughtException>(() => host.Acme.GetResultAsync<object>(placed));
+
+        _place = "debug?name=task";
+        Assert.Equal(
+            ["raise KeyError()  # new", "check()  # old", "await approved.wait()  # old", "count = 1  # old", "await approved.wait()  # old", "check()  # old", "raise KeyError()  # new"],
+            await StepAsync("failure", "back", "previous", "previous", "next", "next", "step"));
+    }
+
+    [Fact]
+    public async Task A_script_is_followed_through_the_input_at_which_it_was_upgraded()
+    {
+        const string Source = """
+            total = 0
+            def add(line):
+                global total
+                total += int(line)  # VERSION
+                print(total)
+            while True:
+                add(input())  # VERSION
+            """;
+        IProgramHandle script = await SpawnAsync(Source, "old");
+        await script.WriteLineAsync("5");
+        await script.ReadOutputAsync(follow: true).FirstAsync();
+        await SpawnAsync($"\n\n{Source}", "new");
+        await script.WriteLineAsync("five");
+        await script.WaitForExitAsync();
+
+        _place = "debug?name=script";
+        Assert.Equal(
+            ["total += int(line)  # new", "add(input())  # old", "total += int(line)  # old", "total += int(line)  # new"],
+            await StepAsync("failure", "back", "change&path=total", "continue&break=script.py:6"));
+    }
+
+    private async Task<IProgramHandle> DeployAsync(string name, string source, string version)
+    {
+        await host.Acme.DeployAsync(name, host.Acme.Compile(source.Replace("VERSION", version), $"{name}.py"));
+        return host.Acme.GetProgram(name);
+    }
+
+    private Task<IProgramHandle> SpawnAsync(string source, string version) =>
+        host.Acme.SpawnAsync(ProgramImage.FromScript(host.Acme.Compile(source.Replace("VERSION", version), "script.py")), new SpawnOptions { Name = "script" });
+
+    private async Task<List<string>> StepAsync(params string[] commands)
+    {
+        List<string> lines = [];
+        foreach (string command in commands)
+        {
+            HttpResponseMessage page = (await _http.GetAsync($"ops/ui/{_place}&do={command}")).EnsureSuccessStatusCode();
+            _place = page.Content.Headers.ContentLocation!.OriginalString;
+            lines.Add(WebUtility.HtmlDecode(Regex.Match(await page.Content.ReadAsStringAsync(), "(?s)class=\"line current\".*?<code>(.*?)</code>").Groups[1].Value).Trim());
+        }
+        return lines;
+    }
+}
