@@ -75,7 +75,7 @@
   }
 
   function revealLine() {
-    const line = document.querySelector('.debugger .current'), box = line?.parentElement;
+    const line = document.querySelector('.debugger .current, .line.removed, .line.added'), box = line?.parentElement;
     if (line && (line.offsetTop < box.scrollTop + 40 || line.offsetTop > box.scrollTop + box.clientHeight - 60)) box.scrollTop = line.offsetTop - box.clientHeight / 2;
   }
 

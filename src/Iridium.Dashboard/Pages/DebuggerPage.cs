@@ -28,6 +28,11 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
         ("continue", "Continue", "C", "M19 5v14M5 5l10 7-10 7z"),
     ];
 
+    /// <summary>Stands where a notice would, so that the source does not jump from one step to the next.</summary>
+    private static readonly Html Hint = H($"""
+        <div class="notice muted">Step with the arrow keys. Choose a line's number for a breakpoint, or a variable's clock to find its last change.</div>
+        """);
+
     private readonly Breakpoint[] _breakpoints = [.. BreakpointsOf(visit).Select(one => Parse((string)one.Value!)).OfType<Breakpoint>()];
 
     public static async Task<Html> RenderAsync(Visit visit)
@@ -64,7 +69,7 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
                 """))}</div>
               <input class="grow" type="range" min="{history.Start}" max="{history.End}" value="{history.Position}" aria-label="Position in the history"
                 data-seek="{visit.Link("debug", program.Id, [("do", "seek"), .. BreakpointsOf(visit)])}"></div>
-            <div id="notice" aria-live="polite">{notice}</div>
+            <div id="notice" aria-live="polite">{(notice.IsEmpty ? Hint : notice)}</div>
             <div class="columns debugger" data-place="{place}">
               <div>{(frame is null ? Card("Source", NoLine()) : Card($"{frame.File}:{frame.Line}", Source(frame)))}
                 {(history.Output.Length == 0 ? None : Card("Output so far", H($"""<div class="output" tabindex="0"><pre>{history.Output[^Math.Min(history.Output.Length, 4000)..]}</pre></div>""")))}</div>

@@ -14,14 +14,14 @@ internal static class DeploymentsPage
     {
         List<Deployment> deployments = await visit.Client.ListDeploymentsAsync(visit.Cancellation).Skip(visit.Count("skip") ?? 0).Take(PageSize + 1).ToListAsync(visit.Cancellation);
         Html rows = Each(deployments.Take(PageSize), deployment => H($"""
-            <tr><td><a href="{visit.Link("deployment", ("name", deployment.Name))}">{deployment.Name}</a></td><td>v{deployment.Version}</td>
+            <tr><td class="name"><a href="{visit.Link("deployment", ("name", deployment.Name))}">{deployment.Name}</a></td><td>{VersionBadge(deployment)}</td>
               <td class="wide">{deployment.Kind}, {(deployment.IsDurable ? "durable" : "in memory")}</td><td class="wide grow"><code class="muted">{deployment.File}</code></td>
-              <td>{Time(deployment.DeployedAt)}</td><td><a href="{visit.Link("programs", ("deployment", deployment.Name))}">Instances</a></td></tr>
+              <td>{Time(deployment.DeployedAt)}</td><td class="num"><a class="button small" href="{visit.Link("programs", ("deployment", deployment.Name))}">Instances</a></td></tr>
             """));
         return Layout.Render(visit, "Deployments", "deployments", H($"""
             <div class="title"><h1>Deployments</h1>
               <div class="row end grow">{When(visit.Can(IridiumRoles.Deploy), $"""<a class="button primary" href="{visit.Link("editor")}">New deployment</a>""")}</div></div>
-            <section class="card">{Table(rows, H($"Nothing is deployed yet. Choose New deployment, or run <code>iridium deploy cart.py</code>."), "Name", "Version", "~Kind", "~File", "Deployed", "Open")}</section>
+            <section class="card">{Table(rows, H($"Nothing is deployed yet. Choose New deployment, or run <code>iridium deploy cart.py</code>."), "Name", "Version", "~Kind", "~File", "Deployed", "")}</section>
             {When(deployments.Count > PageSize, $"""<div class="row end"><a class="button" href="{visit.Link("deployments", ("skip", (visit.Count("skip") ?? 0) + PageSize))}">Next page</a></div>""")}
             """), isLive: true);
     }
@@ -38,7 +38,7 @@ internal static class DeploymentsPage
             $"""<li><span class="grow"><a href="{visit.Link("program", ("name", one.Program))}">{one.Program}</a><pre class="error">{one.Reason}</pre></span></li>"""));
         return Layout.Render(visit, current.Name, "deployments", H($"""
             <div class="title"><h1><a class="muted" href="{visit.Link("deployments")}">Deployments</a> <span class="muted">/</span> {current.Name}</h1>
-              {(current.Canary is { } canary ? Badge($"v{current.Version}, canary on {canary.Percent} %", "warn") : Badge($"v{current.Version}", "good"))}
+              {VersionBadge(current)}
               <div class="row end grow"><a class="button" href="{visit.Link("programs", ("deployment", current.Name))}">Instances</a>
                 {(visit.Can(IridiumRoles.Deploy) ? Buttons(visit, current, code) : None)}</div></div>
             {When(code.Documentation is not null, $"""<p class="muted">{code.Documentation}</p>""")}
@@ -62,6 +62,9 @@ internal static class DeploymentsPage
         Deployment deployed = await visit.Client.GetDeploymentHandle(visit.Name).RollbackAsync(new DeployOptions { ExpectedVersion = visit.Count("version") }, visit.Cancellation);
         return Done(H($"Version {deployed.Version} has the source of version {deployed.RolledBackTo}."));
     }
+
+    private static Html VersionBadge(Deployment current) =>
+        current.Canary is { } canary ? Badge($"v{current.Version}, canary on {canary.Percent} %", "warn") : Badge($"v{current.Version}", "info");
 
     private static Html Buttons(Visit visit, Deployment current, PythonInterface code) => H($"""
         {(current.Canary is null ? None : Button(visit.Link("promote", ("name", current.Name)), "Promote", $"Give version {current.Version} to all keys?"))}

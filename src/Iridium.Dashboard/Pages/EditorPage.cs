@@ -61,7 +61,7 @@ internal static class EditorPage
         DeploymentPlan plan = await visit.Client.GetDeploymentHandle(NameOf(visit)).PlanAsync(await CompileAsync(visit), null, visit.Cancellation);
         string deploy = visit.Link("deploy", ("name", visit.Text("name")), ("file", visit.Text("file")), ("version", visit.Count("version")));
         return H($"""
-            <div class="notice {(plan.Rejected > 0 ? "bad" : "")}"><pre>{plan.ToText()}</pre></div>
+            {PlanView.Render(visit, plan)}
             {When(plan.ToVersion != plan.FromVersion && plan.Rejected == 0, $"""
               <div class="row end">{When(plan.FromVersion > 0, $"""<label class="check">Canary <input type="number" name="canary" min="1" max="99" placeholder="All"> % of keys</label>""")}
               <button class="primary" formaction="{deploy}">Deploy version {plan.ToVersion}</button></div>
@@ -71,8 +71,10 @@ internal static class EditorPage
 
     public static async Task<Html> DeployAsync(Visit visit)
     {
+        int? canary = visit.Field("canary") is not { Length: > 0 } text ? null
+            : int.TryParse(text, null, out int percent) ? percent : throw new BadHttpRequestException("The canary must be a whole percentage. Leave it empty for all keys.");
         // The expected version keeps an editor that was left open from undoing someone else's deploy.
-        var options = new DeployOptions { ExpectedVersion = visit.Count("version"), CanaryPercent = int.TryParse(visit.Field("canary"), null, out int percent) ? percent : null };
+        var options = new DeployOptions { ExpectedVersion = visit.Count("version"), CanaryPercent = canary };
         Deployment deployed = await visit.Client.DeployAsync(NameOf(visit), await CompileAsync(visit), options, visit.Cancellation);
         visit.AuditDetail = $"{deployed.Name} version {deployed.Version}";
         visit.SetLocation(visit.Link("deployment", ("name", deployed.Name)));

@@ -34,15 +34,15 @@ internal static class OverviewPage
             <h1>Overview</h1>{nodeProblem}
             <div class="charts">{Charts(activity)}</div>
             {Card("Recent failures", Table(Each(failures, one => FailureRow(visit, one)), H($"Nothing has failed. When a call raises an exception, it appears here and opens in the debugger."),
-                "Program", "Error", "~When", "Open"))}
+                "Program and error", "~When", ""))}
             {(visit.SeesCluster ? Card("Nodes", await NodesAsync(visit, activity)) : None)}
             {(tenants.Exists(tenant => tenant.Name != ProgramId.DefaultTenant) ? Card("Tenants", Table(Each(tenants, TenantRow), None, "Tenant", "#Programs", "#Calls", "#~Stored")) : None)}
             """), isLive: true);
     }
 
     private static Html FailureRow(Visit visit, RecentFailure recent) => H($"""
-        <tr><td><a href="{visit.Link("program", recent.Program)}">{recent.Program.Name}</a></td>
-          <td class="grow"><span class="error clip">{recent.Failure.Message}</span>{When(recent.Failure.Function.Length > 0, $"<code class=\"muted\">{recent.Failure.Function}()</code>")}</td>
+        <tr><td class="grow"><a href="{visit.Link("program", recent.Program)}">{recent.Program.Name}</a>
+            {When(recent.Failure.Function.Length > 0, $"<code class=\"muted\">{recent.Failure.Function}()</code>")}<span class="error clip">{recent.Failure.Message}</span></td>
           <td class="wide">{Time(recent.Failure.Time)}</td>
           <td>{When(recent.Program.Node is null, $"""<a class="button small" href="{visit.Link("debug", recent.Program, ("do", "failure"))}">Debug</a>""")}</td></tr>
         """);
@@ -103,9 +103,9 @@ internal static class OverviewPage
         Html bars = Each(values.Index().Where(bar => bar.Item > 0), bar => H(
             $"""<rect x="{bar.Index + 0.15:0.##}" y="{100 - Math.Max(2, 100 * bar.Item / top):0.#}" width="0.7" height="100"><title>{bar.Item:#,0.#}{unit}</title></rect>"""));
         return H($"""
-            <section class="card chart {style}"><h2>{title}</h2><p><strong>{headline}</strong> <span class="muted">{note}</span></p>
+            <section class="card chart {style}"><h2>{title}</h2><p><strong>{headline}</strong> <span class="muted grow">{note}</span>{When(top > 0, $"<span class=\"muted\">peak {top:#,0.#}{unit}</span>")}</p>
               <svg viewBox="0 0 {values.Length} 100" preserveAspectRatio="none" role="img" aria-label="{title} over the last 5 minutes">{bars}</svg>
-              <div class="axis"><span>5 min ago</span><span>peak {top:#,0.#}{unit}</span><span>now</span></div></section>
+              <div class="axis"><span>5 min ago</span><span>now</span></div></section>
             """);
     }
 }

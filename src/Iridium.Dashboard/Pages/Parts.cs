@@ -9,10 +9,10 @@ internal static class Parts
         H($"""<section class="card"><header><h2>{title}</h2>{aside}</header>{content}</section>""");
 
     /// <param name="empty">What to do next if there are no rows.</param>
-    /// <param name="columns">A heading that starts with <c>#</c> is of numbers, and one that starts with <c>~</c> is hidden on a narrow screen.</param>
+    /// <param name="columns">A heading that starts with <c>#</c> is of numbers, and one that starts with <c>~</c> is hidden on a narrow screen. An empty one is of actions.</param>
     public static Html Table(Html rows, Html empty, params string[] columns) => rows.IsEmpty ? Empty(empty) : H($"""
         <div class="scroll"><table><thead><tr>{Each(columns, column => H(
-            $"""<th scope="col" class="{(column.Contains('#') ? "num" : "")} {(column.Contains('~') ? "wide" : "")}">{column.TrimStart('#', '~')}</th>"""))}</tr></thead>
+            $"""<th scope="col" class="{(column.Contains('#') ? "num" : "")} {(column.Contains('~') ? "wide" : "")}">{(column.Length == 0 ? H($"<span class=\"unseen\">Actions</span>") : H($"{column.TrimStart('#', '~')}"))}</th>"""))}</tr></thead>
         <tbody>{rows}</tbody></table></div>
         """);
 

@@ -92,7 +92,7 @@ internal static class ProgramActions
 
     public static Html QueryForm(Visit visit, ProgramDescription program) => program.HasEnded ? None : Card("Query", H($"""
         <form class="call" method="post" action="{visit.Link("query", program.Id)}">
-          <label class="grow">A Python expression. It changes nothing. <input name="expression" required autocomplete="off" spellcheck="false"></label>
+          <label class="grow">A Python expression. It changes nothing. <input name="expression" required autocomplete="off" spellcheck="false" placeholder="len(items)"></label>
           <button>Evaluate</button><div class="reply" data-keep aria-live="polite"></div></form>
         """));
 

@@ -40,13 +40,16 @@ internal static class ProgramPage
               {Fact("Calls", H($"{program.Calls:N0}"))}{Fact("Fuel", H($"{program.Fuel:N0}"))}{Fact("Created", Time(program.CreatedAt))}
               {(program.Detail is null ? None : Fact("Now", program.Detail))}
             </dl>
-            <div>{problem}{(program.LastFailure is { } failure ? FailureNotice(visit, program, failure) : None)}</div>
+            <div>{problem}{(program.LastFailure is { } failure ? FailureNotice(visit, program, failure) : None)}
+              {When(program.Rejection is not null, $"""
+                <div class="notice warn"><strong>It rejected version {program.Rejection!.Version}, and stays on version {program.Version}.</strong><pre>{program.Rejection.Reason}</pre></div>
+                """)}</div>
             <div class="columns">
-              <div>{Card("Timeline", Timeline(visit, program, state.Timeline, skip))}{await OutputAsync(visit, program)}</div>
+              <div>{Card("Timeline", Timeline(visit, program, state.Timeline, skip))}{await OutputAsync(visit, program)}
+                <div>{ProgramActions.RestoreForm(visit, program, state.Timeline)}</div></div>
               <div>{Card("Variables", new VariablesView(visit, program).Render(state.Variables, "There are no variables to show."))}
                 <div>{(waiting.IsEmpty ? None : Card("Waiting for", H($"""<ul class="list">{waiting}</ul>""")))}</div>
-                <div>{await ProgramActions.FormsAsync(visit, program)}</div>{ProgramActions.QueryForm(visit, program)}
-                {ProgramActions.RestoreForm(visit, program, state.Timeline)}</div>
+                <div>{await ProgramActions.FormsAsync(visit, program)}</div>{ProgramActions.QueryForm(visit, program)}</div>
             </div>
             """), isLive: true);
     }

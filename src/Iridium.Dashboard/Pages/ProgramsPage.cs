@@ -50,7 +50,8 @@ internal static class ProgramsPage
         """);
 
     private static Html Rows(Visit visit, IEnumerable<ProgramDescription> programs, Html empty) => Table(Each(programs, program => H($"""
-        <tr><td><a href="{visit.Link("program", program.Id)}">{program.Id.Name}</a></td><td>{Status(program.Status)}</td>
+        <tr><td class="name"><a href="{visit.Link("program", program.Id)}">{program.Id.Name}</a>
+            {When(program.LastFailure is not null, $"""<span class="error clip narrow">{program.LastFailure!.Type}</span>""")}</td><td>{Status(program.Status)}</td>
           <td class="wide">{(program.Version > 0 ? $"v{program.Version}" : "–")}</td><td class="wide">{(visit.SeesCluster ? program.Node : null) ?? "–"}</td>
           <td class="num">{program.Calls:N0}</td><td class="wide">{Time(program.NextWakeUp)}</td>
           <td class="wide grow"><span class="error clip">{program.LastFailure?.Message}</span></td></tr>

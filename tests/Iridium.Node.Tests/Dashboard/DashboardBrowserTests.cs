@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Iridium.Actors;
 using Iridium.Palladium;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Iridium.Node.Tests.Dashboard;
 
@@ -28,7 +29,6 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
             await tab.ShowsAsync("tr:only-child", "subscription/grace");
             await tab.FollowAsync("td a", "subscription/grace");
             await tab.ShowsAsync(".timeline", "apply_coupon('WELCOME20')");
-            await tab.ReviewAsync("program");
 
             await FindBugAsync(tab, address);
             await FixBugAsync(tab, address);
@@ -92,6 +92,26 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
         await tab.ShowsAsync("dialog[open]", Hostile);
         await tab.FollowAsync("dialog button", "Confirm");
         await Assert.ThrowsAsync<ProgramNotFoundException>(() => program.DescribeAsync());
+        await tab.Page.GoToAsync($"{host.Address}ops/ui/program?name={Uri.EscapeDataString(program.Id.Name)}");
+        await tab.ShowsAsync(".notice", Hostile);
+        await tab.ReviewAsync("error");
+        tab.AssertNoProblems();
+    }
+
+    [Fact]
+    public async Task A_new_tenant_signs_in_and_is_told_what_to_do_next()
+    {
+        IssuedToken issued = await host.Services.GetRequiredService<IIridiumTokens>().CreateAsync("newcomer", IridiumRoles.Read, "new");
+        await using DashboardTab tab = await DashboardTab.OpenAsync();
+
+        await tab.Page.GoToAsync($"{host.Address}tokens/");
+        await tab.ReviewAsync("sign-in");
+        await tab.Page.TypeAsync("[name=token]", issued.Secret);
+        await tab.FollowAsync("button", "Sign in");
+        await tab.ShowsAsync(".empty", "Nothing has failed");
+        await tab.ReviewAsync("empty-overview");
+        await tab.FollowAsync("nav a", "Programs");
+        await tab.ShowsAsync(".empty", "Deploy a module");
         tab.AssertNoProblems();
     }
 
@@ -139,6 +159,10 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
         // The failure is still there to debug, in the old source.
         await tab.Page.GoToAsync($"{address}program?name=subscription/grace");
         await tab.ShowsAsync(".timeline", "version 1 to 2");
+        await tab.ClickAsync("button", "Move");
+        await tab.ClickAsync("dialog button", "Confirm");
+        await tab.ShowsAsync(".timeline", "moved to node");
+        await tab.ReviewAsync("program");
         await tab.FollowAsync("a", "Debug this failure");
         await tab.ShowsAsync("[data-line='39']", "(1 - discount))");
         await tab.FollowAsync("nav a", "Deployments");
