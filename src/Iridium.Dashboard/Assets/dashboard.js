@@ -56,13 +56,16 @@
     }
   }
 
-  let latest = 0;
+  let latest = 0, isLoading = false;
 
   /** Shows a page in place of this one. */
   async function show(url, { remember = false, reveal = false } = {}) {
     const ticket = ++latest;
+    isLoading = true;
     const { response, page } = await request(url);
-    if (!page || ticket !== latest) return;
+    if (ticket !== latest) return;
+    isLoading = false;
+    if (!page) return;
     // The host has sent the user to its login page.
     if (response.redirected) return location.reload();
     document.getElementById('offline').hidden = !!page.querySelector('main');
@@ -145,7 +148,8 @@
   async function refresh() {
     const began = performance.now();
     const isSelecting = !getSelection().isCollapsed || document.activeElement?.tagName === 'SELECT';
-    if (main().dataset.live === 'true' && !document.hidden && !isSelecting && !pendingSteps && !document.querySelector('dialog[open]')) await show(location.href);
+    // A refresh of the old address would overtake the page that the user has asked for.
+    if (main().dataset.live === 'true' && !document.hidden && !isSelecting && !pendingSteps && !isLoading && !document.querySelector('dialog[open]')) await show(location.href);
     setTimeout(refresh, Math.min(15000, Math.max(2000, 5 * (performance.now() - began))));
   }
 
