@@ -268,7 +268,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
 
     private ProgramContext ContextOf() => new(_activation.Id, _activation.Template, _activation.Image, _node.Host, _node.Options)
     {
-        Node = _node.Alias, IsFailover = _activation.Record.State.Owner is not null,
+        Node = _node.Alias, IsFailover = _activation.Record.State.Status == ProgramStatus.Running,
     };
 
     private void Start(ProgramRuntime runtime, long outputStart)

@@ -17,7 +17,7 @@ internal sealed class ChangeSearch(HistoryCursor cursor, HistoryStepper stepper,
 
     /// <param name="Fingerprint">Null if the variable's frame does not exist.</param>
     /// <param name="Lines">The number of stops before it in its scan.</param>
-    private readonly record struct Sample(long Position, int? Fingerprint, int Version, long Lines);
+    private readonly record struct Sample(long Position, int? Fingerprint, int Replacements, long Lines);
 
     /// <summary>Moves the cursor to the change, or leaves it where it is.</summary>
     public VariableChange? Run()
@@ -39,10 +39,28 @@ internal sealed class ChangeSearch(HistoryCursor cursor, HistoryStepper stepper,
         }
         cursor.GoTo(after.Position);
         string? newValue = Tree()?.Preview(steps);
-        cursor.GoTo(before.Position);
-        var change = new VariableChange(before.Fingerprint is null ? null : Tree()?.Preview(steps), newValue, before.Fingerprint is not null && before.Version == after.Version);
+        bool isByLine = before.Fingerprint is not null;
+        long old = before.Position;
+        if (isByLine && before.Replacements != after.Replacements)
+        {
+            // The last line before an upgrade has no stop after it, so its effect is visible only at its last instruction.
+            long last = LastInstructionOf(before, after.Position);
+            cursor.GoTo(last);
+            isByLine = Tree()?.Fingerprint(steps, out _) == after.Fingerprint;
+            if (!isByLine) old = last;
+        }
+        cursor.GoTo(old);
+        var change = new VariableChange(before.Fingerprint is null ? null : Tree()?.Preview(steps), newValue, isByLine);
         if (!change.IsByLine) cursor.GoTo(after.Position);
         return change;
+    }
+
+    private long LastInstructionOf(Sample line, long end)
+    {
+        long last = line.Position;
+        cursor.GoTo(last);
+        stepper.ScanTo(end, () => last = cursor.Replacements == line.Replacements ? cursor.Position : last);
+        return last;
     }
 
     /// <summary>Returns the last two consecutive samples that differ.</summary>
@@ -69,7 +87,7 @@ internal sealed class ChangeSearch(HistoryCursor cursor, HistoryStepper stepper,
             if (fingerprint is null && frame is { Coroutine: not null }) return;
             bool isNewFrame = frame is { } local && lines.Last is { IsMidLine: false, Point.IsFunctionStart: true } stop && stop.Position == cursor.Position
                 && stop.Point.Function == local.Function && (stop.IsNewCall || local.Coroutine is not null);
-            var sample = new Sample(cursor.Position, fingerprint, cursor.Version, count);
+            var sample = new Sample(cursor.Position, fingerprint, cursor.Replacements, count);
             if (isNewFrame && !isEnd && fingerprint != 0) change = (sample with { Fingerprint = null }, sample);
             else if (previous is { } earlier && earlier.Fingerprint != fingerprint && fingerprint is not null) change = (earlier, sample);
             (previous, due) = (sample, stride is { } every ? count + every : cost < FreeCost ? 0 : cursor.Position + cost / ValuesPerInstruction);

@@ -21,6 +21,7 @@ internal sealed class HistoryCursor : IEngine, IRuntimeObserver
     private readonly IReadOnlyList<HistorySegment> _segments;
     private readonly IEngine _engine;
     private readonly StringBuilder _output = new();
+    private int[]? _replacements;
     private Bookmark? _near;
     private Func<bool> _stopsHere = () => true;
     private int _segment;
@@ -60,6 +61,9 @@ internal sealed class HistoryCursor : IEngine, IRuntimeObserver
 
     /// <summary>Changes whenever the machine is restored, after which its objects are new ones.</summary>
     public int Generation { get; private set; }
+
+    /// <summary>The number of upgrades and restores before the position. Each replaces the state without running a line.</summary>
+    public int Replacements => (_replacements ??= CountReplacements())[_segment];
 
     /// <summary>Changes whenever a call starts.</summary>
     public int CallsStarted { get; private set; }
@@ -137,6 +141,14 @@ internal sealed class HistoryCursor : IEngine, IRuntimeObserver
             while (Runtime.TryTakeEffect(out ProgramEffect? effect)) _output.Append((effect as ProgramEffect.Print)?.Chunk.Text);
             if (_output.Length > 2 * MaxOutput) _output.Remove(0, _output.Length - MaxOutput);
         }
+    }
+
+    private int[] CountReplacements()
+    {
+        int[] counts = new int[_segments.Count];
+        for (int index = 1; index < counts.Length; index++)
+            counts[index] = counts[index - 1] + (_segments[index - 1].Version != _segments[index].Version || _segments[index - 1].FinalRestore is not null ? 1 : 0);
+        return counts;
     }
 
     private void Enter(int segment, string output = "") => Adopt(segment, _segments[segment].Restore(), output);

@@ -17,6 +17,10 @@ internal sealed record HistorySegment(ProgramContext Context, HistoryItem? Snaps
         ? SnapshotHeader.Parser.WithDiscardUnknownFields(true).ParseFrom(snapshot.Data.Span).Identity
         : JournalEntry.Parser.ParseFrom(Entries[0].Data.Span).Events[0].Created).Template.Version;
 
+    /// <summary>The restore that ends it; null if none does.</summary>
+    public VersionChange? FinalRestore => Entries is [.., var last]
+        ? JournalEntry.Parser.ParseFrom(last.Data.Span).Events.LastOrDefault(happened => happened.Restored is not null)?.Restored : null;
+
     /// <param name="snapshots">In order.</param>
     /// <param name="entries">In order. Whole segments may be missing.</param>
     /// <exception cref="InvalidDataException">There is no history.</exception>

@@ -48,8 +48,7 @@ internal sealed class Timeline(IReadOnlyList<HistorySegment> segments, IEngine e
     private TimelineEntry? ChangeBefore(int segment)
     {
         (int from, int to, HistorySegment next) = (VersionOf(segment - 1), VersionOf(segment), segments[segment]);
-        VersionChange? restore = segments[segment - 1].Entries is [.., var last]
-            ? JournalEntry.Parser.ParseFrom(last.Data.Span).Events.LastOrDefault(happened => happened.Restored is not null)?.Restored : null;
+        VersionChange? restore = segments[segment - 1].FinalRestore;
         if (restore is null && from == to) return null;
         return new TimelineEntry(
             restore is null ? TimelineEntryKind.Upgrade : TimelineEntryKind.Restore,

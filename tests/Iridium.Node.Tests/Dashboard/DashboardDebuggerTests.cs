@@ -41,6 +41,25 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_value_that_an_upgrade_or_a_restore_has_set_is_not_blamed_on_a_line()
+    {
+        const string Source = "LABEL = 'VERSION'\ntotal = 0\ndef add():\n    global total\n    total += 1";
+        IProgramHandle program = await DeployAsync("blame", Source, "old");
+        await program.CallAsync<object>("add", []);
+        await DeployAsync("blame", Source, "new");
+        await program.CallAsync<object>("add", []);
+        long point = (await program.OpenHistoryAsync()).GetTimeline().First().SequenceNr!.Value;
+        await program.CallAsync<object>("add", []);
+        await program.RestoreAsync(RestorePoint.AtEvent(point));
+        await program.CallAsync<object>("add", []);
+        IProgramHistory history = await program.OpenHistoryAsync();
+
+        Assert.Equal(new VariableChange("2", "3", IsByLine: true), history.RunBackToChange("total"));
+        Assert.Equal(new VariableChange("3", "2", IsByLine: false), history.RunBackToChange("total"));
+        Assert.Equal(new VariableChange("'old'", "'new'", IsByLine: false), history.RunBackToChange("LABEL"));
+    }
+
+    [Fact]
     public async Task A_task_is_followed_from_its_old_code_into_a_new_function_and_back()
     {
         const string Source = """
@@ -49,7 +68,7 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
             def check():
                 raise KeyError()  # VERSION
             async def place():
-                count = 1  # VERSION
+                version = "VERSION"
                 await approved.wait()  # VERSION
                 check()  # VERSION
             def approve():
@@ -64,7 +83,7 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
 
         _place = "debug?name=task";
         Assert.Equal(
-            ["raise KeyError()  # new", "check()  # old", "await approved.wait()  # old", "count = 1  # old", "await approved.wait()  # old", "check()  # old", "raise KeyError()  # new"],
+            ["raise KeyError()  # new", "check()  # old", "await approved.wait()  # old", "version = \"old\"", "await approved.wait()  # old", "check()  # old", "raise KeyError()  # new"],
             await StepAsync("failure", "back", "previous", "previous", "next", "next", "step"));
     }
 
@@ -77,8 +96,9 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
                 global total
                 total += int(line)  # VERSION
                 print(total)
-            while True:
-                add(input())  # VERSION
+            if __name__ == "__main__":
+                while True:
+                    add(input())  # VERSION
             """;
         IProgramHandle script = await SpawnAsync(Source, "old");
         await script.WriteLineAsync("5");
