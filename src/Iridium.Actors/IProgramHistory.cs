@@ -102,7 +102,7 @@ public sealed record Breakpoint(string File, int Line);
 /// <param name="Function">The function's qualified name.</param>
 /// <param name="File">The file of its module.</param>
 /// <param name="Line">The line that it is about to run or is in, from 1.</param>
-/// <param name="Source">The whole file, in the version that this call runs.</param>
+/// <param name="Source">The file, in the version that this call runs. For code from before an upgrade, the lines outside the function are empty.</param>
 /// <param name="IsTopLevel">Whether it is a module's top-level code, which has no local variables.</param>
 public sealed record ProgramFrame(string Function, string File, int Line, string Source, bool IsTopLevel);
 

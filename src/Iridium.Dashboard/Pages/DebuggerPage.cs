@@ -130,7 +130,7 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
     private Html NoLine() => Empty(H($"{(history.Machine.Values is null ? "This program is assembly. Step through it with !debug in the shell." : "No line is running at this position.")}"));
 
     private Html Source(ProgramFrame frame) => H($"""
-        <div class="source" data-python>{Each(LinesOf(frame.Source).Index().Skip(frame.Line - MaxLines / 2).Take(MaxLines), line =>
+        <div class="source" data-python>{Each(LinesOf(frame.Source).Index().Skip(frame.Line - MaxLines / 2).SkipWhile(line => line.Item.Length == 0).Take(MaxLines), line =>
         {
             var here = new Breakpoint(frame.File, line.Index + 1);
             bool isSet = _breakpoints.Contains(here);

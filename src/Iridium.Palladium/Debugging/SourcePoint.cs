@@ -36,7 +36,7 @@ internal readonly record struct SourcePoint(ModuleCode Module, string Function, 
     public static SourcePoint? At(ValueMachine machine, int depth)
     {
         (FunctionBody body, int instruction, GeneratorObject? generator) = machine.FrameAt(depth);
-        ModuleCode module = machine.Program.Modules[body.Code.Module];
+        ModuleCode module = machine.Program.SourceOf(body.Code);
         if (module.IsLibrary || body.PositionOf(instruction) is not { Line: > 0 } position) return null;
         bool isStart = instruction == 0 || body.PositionOf(instruction - 1).Line == 0;
         return new SourcePoint(module, body.Code.QualifiedName, position.Line, depth, isStart, generator is { IsCoroutine: true } ? generator : null)
@@ -47,6 +47,6 @@ internal readonly record struct SourcePoint(ModuleCode Module, string Function, 
 
     public string File => Module.File;
 
-    /// <summary>The whole source of the module, in the version that this frame runs.</summary>
-    public string Source => Module.Source ?? "";
+    /// <summary>The module's source, in the version that this frame runs. Old code has only its own lines, at their original numbers.</summary>
+    public string Source => new string('\n', Module.FirstLine - 1) + Module.Source;
 }

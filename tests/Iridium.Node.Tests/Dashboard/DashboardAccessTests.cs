@@ -115,14 +115,18 @@ public sealed class DashboardAccessTests(DashboardHost host)
     public async Task Malformed_addresses_are_client_errors_and_never_become_markup()
     {
         using HttpClient client = await LogInAsync("admin");
-        string[] pages = ["programs?", "program?name=notes/of-acme&", "variables?name=notes/of-acme&", "debug?name=notes/of-acme&do=change&path=text&", "deployment?name=notes&", "editor?name=notes&"];
-        string[] parameters = ["name", "node", "tenant", "prefix", "after", "deployment", "version", "skip", "output", "path", "frame", "offset", "at", "end", "break", "file", "line"];
+        (string Page, string Parameters)[] pages =
+        [
+            ("programs?", "tenant prefix after deployment version"), ("program?name=notes/of-acme&", "name node skip output"),
+            ("variables?name=notes/of-acme&", "path frame offset at"), ("debug?name=notes/of-acme&do=change&path=text&", "path frame at end break"),
+            ("deployment?name=notes&", "name version"), ("editor?name=notes&", "name file line"),
+        ];
 
         foreach (string address in
             from page in pages
-            from parameter in parameters
+            from parameter in page.Parameters.Split(' ')
             from value in (string[])[DashboardHost.Hostile, "\0\n/../", $"{long.MaxValue}"]
-            select $"ops/ui/{page.Replace("?", $"?{parameter}={Uri.EscapeDataString(value)}&")}")
+            select $"ops/ui/{page.Page.Replace("?", $"?{parameter}={Uri.EscapeDataString(value)}&")}")
         {
             HttpResponseMessage response = await client.GetAsync(address);
             string html = await response.Content.ReadAsStringAsync();

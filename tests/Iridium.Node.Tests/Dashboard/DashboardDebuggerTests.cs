@@ -49,13 +49,13 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
         await DeployAsync("blame", Source, "new");
         await program.CallAsync<object>("add", []);
         long point = (await program.OpenHistoryAsync()).GetTimeline().First().SequenceNr!.Value;
-        await program.CallAsync<object>("add", []);
+        for (int call = 0; call < 2; call++) await program.CallAsync<object>("add", []);
         await program.RestoreAsync(RestorePoint.AtEvent(point));
         await program.CallAsync<object>("add", []);
         IProgramHistory history = await program.OpenHistoryAsync();
 
         Assert.Equal(new VariableChange("2", "3", IsByLine: true), history.RunBackToChange("total"));
-        Assert.Equal(new VariableChange("3", "2", IsByLine: false), history.RunBackToChange("total"));
+        Assert.Equal(new VariableChange("4", "2", IsByLine: false), history.RunBackToChange("total"));
         Assert.Equal(new VariableChange("'old'", "'new'", IsByLine: false), history.RunBackToChange("LABEL"));
     }
 
@@ -97,7 +97,7 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
                 total += int(line)  # VERSION
                 print(total)
             if __name__ == "__main__":
-                while True:
+                while "VERSION":
                     add(input())  # VERSION
             """;
         IProgramHandle script = await SpawnAsync(Source, "old");
