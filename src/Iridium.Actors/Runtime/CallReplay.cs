@@ -117,8 +117,10 @@ internal sealed class CallReplay
     {
         if (DifferenceOfCalls(index) is { } difference) return difference;
         (Input was, Input now) = (_baseline!._inputs[index], _inputs[index]);
+        // A timer has no caller, so only its failure is a response.
+        string none = was.Label.StartsWith("timer ", StringComparison.Ordinal) ? "no error" : "still waiting";
         return AreSame(was.Response, now.Response) ? null
-            : was.Result == now.Result ? $"{was.Result} differs in a part that is not shown" : $"{was.Result ?? "still waiting"} -> {now.Result ?? "still waiting"}";
+            : was.Result == now.Result ? $"{was.Result} differs in a part that is not shown" : $"{was.Result ?? none} -> {now.Result ?? none}";
     }
 
     private void Begin(string label)

@@ -79,12 +79,14 @@ internal static class OverviewPage
         IEnumerable<ActivityInterval>[] intervals = [.. Enumerable.Range(0, count).Select(index => recorded[now - count + index])];
         double[] rates = [.. intervals.Select(parts => parts.Sum(part => part.Calls) / ActivityInterval.Length.TotalSeconds)];
         double[] failures = [.. intervals.Select(parts => (double)parts.Sum(part => part.Failures))];
-        ActivityInterval[] all = [.. intervals.SelectMany(parts => parts)];
+        // The totals include it, so that they agree with the list of recent failures.
+        ActivityInterval[] all = [.. intervals.SelectMany(parts => parts), .. recorded[now]];
         return H($"""
             {Chart("Calls per second", Format($"{rates[^1]:#,0.#}"), Format($"{all.Sum(part => part.Calls):N0} in 5 minutes"), rates, "", "")}
-            {Chart("Latency, 95th percentile", Percentile(all, 0.95) is > 0 and var slow ? Format($"{slow:#,0.#} ms") : "–", Format($"median {Percentile(all, 0.5):#,0.#} ms"),
+            {Chart("Latency, 95th percentile", Percentile(all, 0.95) is > 0 and var slow ? Format($"{slow:#,0.#} ms") : "–",
+                Percentile(all, 0.5) is > 0 and var median ? Format($"median {median:#,0.#} ms") : "no calls",
                 [.. intervals.Select(parts => Percentile(parts, 0.95))], " ms", "second")}
-            {Chart("Failures", Format($"{failures.Sum():N0}"), "in 5 minutes", failures, "", "failing")}
+            {Chart("Failures", Format($"{all.Sum(part => part.Failures):N0}"), "in 5 minutes", failures, "", "failing")}
             """);
     }
 

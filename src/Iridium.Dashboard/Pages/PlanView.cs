@@ -17,8 +17,7 @@ internal static class PlanView
               """)))}</ul>
             {When(plan.ReplayedCalls > 0, $"""
               <h3>{plan.DifferentCalls:N0} of {plan.ReplayedCalls:N0} recent calls would have gone differently</h3>
-              <ul class="plan">{Each(plan.Differences.Take(MaxShown), difference => Row(Badge("Differs", "warn"),
-                H($"{LinkTo(visit, difference.Program)} <code>{difference.Call}</code><pre>{difference.Description}</pre>")))}</ul>
+              <ul class="plan">{Each(plan.Differences.CountBy(difference => difference).Take(MaxShown), same => Difference(visit, same.Key, same.Value))}</ul>
               """)}
             """);
 
@@ -35,6 +34,9 @@ internal static class PlanView
         PlanItemKind.OldCode => Badge("Old code", ""),
         _ => Badge($"{item.Kind}", ""),
     }, H($"<pre>{item.Text}</pre>"));
+
+    private static Html Difference(Visit visit, ReplayDifference difference, int count) => Row(Badge(count == 1 ? "Differs" : $"{count} differ", "warn"),
+        H($"{LinkTo(visit, difference.Program)} <code>{difference.Call}</code><pre>{difference.Description}</pre>"));
 
     private static Html Row(Html badge, Html content) => H($"""<li>{badge}<div class="grow">{content}</div></li>""");
 
