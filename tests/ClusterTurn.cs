@@ -5,8 +5,8 @@ using System.Text;
 namespace Iridium.Tests;
 
 /// <summary>
-/// <c>dotnet test</c> runs several projects side by side. Those whose tests form clusters take turns: a node whose heartbeats
-/// wait for a processor is taken for dead by the others.
+/// <c>dotnet test</c> runs several projects in parallel. Those whose tests form clusters take turns, because a node whose heartbeats are starved of
+/// CPU time is considered failed.
 /// </summary>
 internal static class ClusterTurn
 {
@@ -20,7 +20,7 @@ internal static class ClusterTurn
     private static void Take(string name)
     {
         using var isOurs = new ManualResetEventSlim();
-        // A mutex belongs to a thread, and is free again when that ends: this one ends with the process.
+        // A mutex is released when its thread ends, and this thread ends with the process.
         new Thread(() =>
         {
             using var turn = new Mutex(initiallyOwned: false, name);
@@ -30,7 +30,7 @@ internal static class ClusterTurn
             }
             catch (AbandonedMutexException)
             {
-                // Whoever had it has ended: that is how it is given back.
+                // The previous owner's process has ended, which is how this mutex is released.
             }
             isOurs.Set();
             Thread.Sleep(Timeout.Infinite);

@@ -6,7 +6,7 @@ groups:
         expr: up{job="iridium"} == 0
         for: 2m
         labels: { severity: critical }
-        annotations: { summary: "{{ $labels.instance }} does not answer. Run iridium doctor on it." }
+        annotations: { summary: "{{ $labels.instance }} does not reply. Run iridium doctor on it." }
       - alert: IridiumStoreFailing
         expr: sum by (instance) (rate(iridium_store_transactions_total{error_type!=""}[5m])) > 0
         for: 5m

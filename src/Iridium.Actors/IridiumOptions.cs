@@ -62,7 +62,7 @@ public sealed class NodeOptions
     [PositiveDuration]
     public TimeSpan JoinTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How often an unanswered Hello is repeated.</summary>
+    /// <summary>How often an unacknowledged Hello is repeated.</summary>
     [PositiveDuration]
     public TimeSpan HelloInterval { get; set; } = TimeSpan.FromSeconds(1);
 

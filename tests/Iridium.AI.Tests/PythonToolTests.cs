@@ -29,7 +29,7 @@ public sealed class PythonToolTests
     ];
 
     [Fact]
-    public async Task A_model_gets_what_its_script_prints()
+    public async Task A_model_gets_the_output_of_its_script()
     {
         var model = new ScriptedModel(
             "for article in search_articles('lamp', most=2):\n    if article.price > 10:\n        print(reserve(article.id, ['red']))",
@@ -45,7 +45,7 @@ public sealed class PythonToolTests
     [InlineData("reserve('a')", "reserve() missing 1 required positional argument: 'options'")]
     [InlineData("import requests\nprint(search_articles('x'))\nrequests.get('http://x')", "No module named 'requests'")]
     [InlineData("if x\n    pass", "expected ':'")]
-    public async Task A_wrong_script_calls_nothing_and_says_what_is_wrong(string script, string error)
+    public async Task An_invalid_script_calls_nothing_and_reports_its_errors(string script, string error)
     {
         string told = await Run(script);
         Assert.Contains("The script was not run", told);
@@ -58,7 +58,7 @@ public sealed class PythonToolTests
     [InlineData("while True: pass", "exceeded the Fuel limit")]
     [InlineData("x = 5", "without output")]
     [InlineData("print('x' * 100000)", "characters left out")]
-    public async Task What_happened_is_told_in_words_to_act_on(string script, string expected) => Assert.Contains(expected, await Run(script));
+    public async Task Failures_are_reported_in_a_form_that_a_model_can_act_on(string script, string expected) => Assert.Contains(expected, await Run(script));
 
     [Theory]
     [InlineData("print(sum(await asyncio.gather(meet(1), meet(2))))")]
@@ -95,7 +95,7 @@ public sealed class PythonToolTests
     private async Task<string> Run(string script) => $"{await new PythonTool(_shop, new Limits { Fuel = 1_000_000 })
         .InvokeAsync(new AIFunctionArguments { ["script"] = script })}";
 
-    /// <summary>Sends one script, and then its answer.</summary>
+    /// <summary>Sends one script, and then its final message.</summary>
     private sealed class ScriptedModel(string script, string answer) : IChatClient
     {
         public List<string> Results { get; } = [];

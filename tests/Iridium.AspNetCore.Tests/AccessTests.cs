@@ -58,7 +58,7 @@ public sealed class AccessTests(SecuredApplication app) : IClassFixture<SecuredA
         {
             await AssertRejectedAndAuditedAsync(app, 403, LineOf(route, "acme"), bound, "Iridium-Tenant: default");
             if (route.Pattern.Contains("{tenant}")) await AssertRejectedAndAuditedAsync(app, 403, LineOf(route), bound, "Iridium-Tenant: acme");
-            // What must be closed is stated here again, so that a row of the table that forgets it fails.
+            // The restricted routes are listed again here, so that a row of the table that omits its restriction fails.
             bool affectsOthers = route.Pattern.Split('/')[1] is "cluster" or "tokens" || route.Pattern.EndsWith("/move", StringComparison.Ordinal)
                 || (route.Pattern.StartsWith("/tenants", StringComparison.Ordinal) && route.Method != "GET");
             if (affectsOthers) await AssertRejectedAndAuditedAsync(app, 403, LineOf(route, "acme"), bound);
@@ -92,7 +92,7 @@ public sealed class AccessTests(SecuredApplication app) : IClassFixture<SecuredA
     }
 
     [Fact]
-    public async Task No_route_answers_with_something_that_a_browser_would_render()
+    public async Task No_route_responds_with_something_that_a_browser_would_render()
     {
         string token = await app.CreateTokenAsync(IridiumRoles.Read | IridiumRoles.Call);
         foreach (ApiRoute route in app.Routes)

@@ -8,7 +8,7 @@ public sealed class ActorTreeTests : IAsyncLifetime
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
     private readonly ActorSystem _system = ActorSystem.Create("tree");
 
-    /// <summary>Has two children, and answers anything.</summary>
+    /// <summary>Has two children, and replies to any message.</summary>
     private sealed class Parent : ReceiveActor
     {
         public Parent()

@@ -3,38 +3,32 @@ using System.Text.Json;
 
 namespace Iridium.Benchmarks;
 
-/// <summary>One measured number beside its baseline.</summary>
-/// <param name="Median">Median of ours, in <paramref name="Unit"/>.</param>
-/// <param name="Baseline">Name of what we are compared with; null when the figure stands alone (bytes, say).</param>
-/// <param name="BaselineMedian">Its median in the same run, same unit.</param>
-/// <param name="Spread">
-/// How far the middle half of the rounds lies apart, beside the median: of the ratios if there is a baseline, else of
-/// ours.
-/// </param>
-/// <param name="Target">What must be reached, as text, where a target exists.</param>
+/// <summary>One measured number with its baseline.</summary>
+/// <param name="Median">Iridium's median, in <paramref name="Unit"/>.</param>
+/// <param name="Baseline">The baseline's name; null if there is none.</param>
+/// <param name="BaselineMedian">The baseline's median in the same run and unit.</param>
+/// <param name="Spread">The interquartile range relative to the median: of the ratios if there is a baseline, and otherwise of Iridium's values.</param>
+/// <param name="Target">The target as text, if there is one.</param>
 internal sealed record Figure(
     string Name, double Median, string Unit, string? Baseline, double? BaselineMedian, double Spread,
     string? Target = null)
 {
-    /// <summary>Median of the rounds' ratios, where ours and the baseline ran in turn: noise that lasts longer than a
-    /// round falls on both.</summary>
+    /// <summary>The median of the rounds' ratios. Noise that lasts longer than a round affects both sides of a ratio.</summary>
     public double? PairedRatio { get; init; }
 
-    /// <summary>Ours over the baseline's.</summary>
+    /// <summary>Iridium's value divided by the baseline's.</summary>
     public double? Ratio =>
         PairedRatio ?? (BaselineMedian is { } other && other != 0 ? Median / other : null);
 }
 
 /// <summary>
-/// Measures contenders in turn, several times each, and takes medians. On a machine that others use too, speed comes
-/// and goes within seconds, and all contenders of one round feel the same: so the ratio is the median of the rounds'
-/// own ratios, not the ratio of medians, and every other round goes backwards, so that nobody always runs first.
+/// Measures contenders in turn, several times each. On a shared machine, speed changes within seconds but is similar within a round, so the ratio
+/// is the median of the rounds' ratios. Every other round runs in reverse order.
 /// </summary>
 internal static class Duel
 {
-    /// <param name="ours">Runs once and returns its figure in <paramref name="unit"/>.</param>
-    /// <param name="baselines">The others; each gives a figure of its own against ours. Empty: ours stands
-    /// alone.</param>
+    /// <param name="ours">Runs once, and returns its value in <paramref name="unit"/>.</param>
+    /// <param name="baselines">Each yields one figure. Without any, Iridium's value is reported alone.</param>
     public static IEnumerable<Figure> Run(
         string name, string unit, int rounds, Func<double> ours, string? target = null,
         params (string Name, Func<double> Measure)[] baselines)
@@ -75,7 +69,7 @@ internal static class Duel
         return median == 0 || !double.IsFinite(middle) ? 0 : middle / median;
     }
 
-    /// <summary>For what takes long and varies little: measured once, without a run to warm up.</summary>
+    /// <summary>Measures once, without a warm-up, for slow work that varies little.</summary>
     public static Figure Once(string name, string unit, Func<double> ours, string? target = null) =>
         new(name, ours(), unit, null, null, 0, target);
 

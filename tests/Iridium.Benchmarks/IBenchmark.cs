@@ -1,9 +1,9 @@
 namespace Iridium.Benchmarks;
 
-/// <summary>One verb of the program. Found by reflection: a new benchmark is a new file.</summary>
+/// <summary>One verb of the benchmark program. Implementations are found by reflection.</summary>
 internal interface IBenchmark
 {
-    /// <summary>What is typed to run it.</summary>
+    /// <summary>The command-line verb.</summary>
     string Verb { get; }
 
     /// <summary>One line for the usage text.</summary>

@@ -26,7 +26,7 @@ public sealed class CrashStories(ITestOutputHelper output) : NodeStories(output)
     }
 
     [Fact, Trait("Category", "Long")]
-    public async Task A_node_that_is_killed_and_started_again_at_once_is_a_new_member_on_its_old_address()
+    public async Task A_node_that_is_killed_and_restarted_at_once_is_a_new_member_on_its_old_address()
     {
         (NodeProcess[] nodes, int port) = await Form("node1", "node2", "node3");
         await nodes[0].Type($"!spawn {Endless} --on node2");
@@ -47,7 +47,7 @@ public sealed class CrashStories(ITestOutputHelper output) : NodeStories(output)
 
     [Trait("Category", "Long")]
     [Fact]
-    public async Task A_cluster_of_seed_nodes_outlives_its_first_and_takes_it_back()
+    public async Task A_cluster_of_seed_nodes_survives_the_loss_of_its_first_which_then_rejoins()
     {
         string config = Seeds(out int[] ports);
         NodeProcess seed1 = Start("seed1", ports[0], "--config", config);

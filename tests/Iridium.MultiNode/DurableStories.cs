@@ -2,7 +2,7 @@ using Xunit.Abstractions;
 
 namespace Iridium.MultiNode;
 
-/// <summary>Durable programs on real nodes that die.</summary>
+/// <summary>Durable programs on real nodes that fail.</summary>
 public sealed class DurableStories(ITestOutputHelper output) : NodeStories(output)
 {
     /// <summary>Other stories keep the machine busy.</summary>

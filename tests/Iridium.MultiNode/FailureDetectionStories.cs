@@ -60,7 +60,7 @@ public sealed class FailureDetectionStories(ITestOutputHelper output) : NodeStor
     }
 
     [Fact]
-    public async Task A_node_that_is_paused_for_long_is_removed_learns_it_and_exits()
+    public async Task A_node_that_is_paused_for_long_is_removed_and_exits()
     {
         (NodeProcess[] nodes, _) = await Form("node1", "node2", "node3");
         long stopped = Stopwatch.GetTimestamp();

@@ -2,7 +2,7 @@ using Xunit.Abstractions;
 
 namespace Iridium.MultiNode;
 
-/// <summary>A node that dies again and again, with or without a program's fault.</summary>
+/// <summary>A node that crashes repeatedly, with or without a program's fault.</summary>
 [Trait("Category", "Long")]
 public sealed class QuarantineStories(ITestOutputHelper output) : NodeStories(output)
 {

@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Diagnostics;
 using Iridium.Palladium.Tests.Generated;
 
-// Runs programs here and on CPython, and shows where they print something else: random ones, or files.
+// Runs generated programs or files on Iridium and on CPython, and shows where their output differs.
 var seed = new Option<int>("--seed") { Description = "The first random program.", DefaultValueFactory = _ => 1 };
 var count = new Option<int>("--count") { Description = "How many random programs.", DefaultValueFactory = _ => 1000 };
 var python = new Option<string>("--python") { Description = "CPython 3.13.", DefaultValueFactory = _ => "python3" };

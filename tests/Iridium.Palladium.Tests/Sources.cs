@@ -4,7 +4,7 @@ using Iridium.Palladium.Syntax;
 
 namespace Iridium.Palladium.Tests;
 
-/// <summary>What the front of the compiler makes of a source.</summary>
+/// <summary>Runs the compiler's front end on a source.</summary>
 internal static class Sources
 {
     public static string SampleFolder { get; } = Path.Combine(AppContext.BaseDirectory, "Samples");
@@ -12,7 +12,7 @@ internal static class Sources
     public static string ErrorsOf(string source, string name = "demo.py") =>
         string.Join("\n", PythonScript.Compile(source, name).Errors.Select(error => error.ToText()));
 
-    /// <summary>Stands for whatever a source imports.</summary>
+    /// <summary>A placeholder for any imported module.</summary>
     public static PythonModule AnyModule(string name) =>
         new("def __getattr__(name): return name", name + ".py", IsPackage: true);
 

@@ -68,7 +68,7 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
         })).ConfigureAwait(false);
     }
 
-    /// <summary>Stops the activations of programs that were deleted. A node that does not hear of it is fenced at its next commit.</summary>
+    /// <summary>Stops the activations of programs that were deleted. A node that misses the message is fenced at its next commit.</summary>
     public async Task EvictAsync(string tenant, Evict evict, CancellationToken cancellationToken)
     {
         await BroadcastAsync(tenant, evict, cancellationToken, _ => options.Limits.CallTimeout).ConfigureAwait(false);

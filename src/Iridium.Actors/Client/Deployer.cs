@@ -184,7 +184,7 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
         }
     }
 
-    /// <summary>Returns an instance that is on a version. Active ones get the chance to upgrade first, because the previous deploy did not wait for them.</summary>
+    /// <summary>Returns an instance that is on a version. Active ones are given time to upgrade first, because the previous deploy did not wait for them.</summary>
     private async Task<ProgramRecord?> FindStragglerAsync(int version, CancellationToken cancellationToken)
     {
         IReadOnlyList<ProgramRecord> active = await ListAsync(ProgramStatus.Running, MaxAwaitedInstances).ConfigureAwait(false);

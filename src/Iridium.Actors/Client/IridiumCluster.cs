@@ -30,7 +30,7 @@ internal sealed class IridiumCluster : IIridiumCluster
         get
         {
             if (_context.Node.Current is not { } node) return new NodeStatus(false, "The node has not started.", 0, 0, 0);
-            // The warm-up starts with the first question, so that a node which nobody asks does not pay for it.
+            // The warm-up starts with the first readiness check, so that a node which is never checked does not pay for it.
             Task warmUp = _warmUp.Value;
             string? reason = WhyNotReady(node) ?? (warmUp.IsCompleted ? null : "The node is warming up.");
             return new NodeStatus(reason is null, reason, node.Memory.Programs, node.Memory.UsedBytes, node.Memory.BudgetBytes);

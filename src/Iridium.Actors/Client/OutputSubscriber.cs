@@ -68,7 +68,7 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
         }
     }
 
-    /// <summary>Explains why a program has stopped answering polls.</summary>
+    /// <summary>Explains why a program has stopped replying to polls.</summary>
     private async Task<ProgramExit> ExitOfAsync(NodeServices node, IResponse response, Updates? last, CancellationToken cancellationToken)
     {
         int run = Math.Max(1, last?.Run ?? 1);

@@ -114,7 +114,7 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
         _join = null;
     }
 
-    // The guardian is the sender of Hello and HelloAck, so that the other node learns its reference.
+    // The guardian is the sender of Hello and HelloAck, so that the other node gets its reference.
     private void OnHello(Hello hello)
     {
         if (hello.Profile is not { } profile) return;

@@ -76,7 +76,7 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
         _pending.Add(request.Correlation = ++_correlations, request);
         if (!_recipients.TryGetValue(request.Program, out Recipient? recipient))
         {
-            if (_recipients.Count >= _maxRecipients) ForgetIdleRecipients();
+            if (_recipients.Count >= _maxRecipients) RemoveIdleRecipients();
             _recipients.Add(request.Program, recipient = new Recipient());
         }
         recipient.Add(request);
@@ -112,7 +112,7 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
             case Failed { Kind: FailureKind.CallNotFound } when request.Body is CancelCall cancel && request.Recipient!.IsUndelivered(CallKey.Parse(cancel.Key)):
                 OnBusy(request, "the call has not been delivered yet");
                 break;
-            // Nobody would learn that a one-way call was rejected, so it waits for the operator.
+            // The rejection of a one-way call would go unnoticed, so it waits for the operator.
             case Failed { Kind: FailureKind.Faulted or FailureKind.StoreUnavailable or FailureKind.Quota } failure when request is { Body: Invoke { Mode: CallMode.OneWay }, FailsWhenBusy: false }:
                 OnBusy(request, failure.Message);
                 break;
@@ -255,7 +255,7 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
         else if (request.Channel is { } channel) Pump(channel);
     }
 
-    private void ForgetIdleRecipients()
+    private void RemoveIdleRecipients()
     {
         foreach ((ProgramId program, Recipient recipient) in _recipients)
         {

@@ -3,7 +3,7 @@ using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Delivery;
 
-/// <summary>What an <see cref="OutboxActor"/> knows of one program: where it is active, and the requests that it has not answered.</summary>
+/// <summary>What an <see cref="OutboxActor"/> knows of one program: where it is active, and its pending requests.</summary>
 internal sealed class Recipient
 {
     private Channel? _ofNode;

@@ -10,7 +10,7 @@ internal sealed class Routes(ActorSystem system, Membership membership)
 
     private volatile IActorRef? _entities;
 
-    /// <summary>Published on the event stream when requests that were not answered may now succeed.</summary>
+    /// <summary>Published on the event stream when pending requests may now succeed.</summary>
     public sealed record Changed;
 
     public IActorRef LocalNode { get; set; } = ActorRefs.Nobody;

@@ -40,7 +40,7 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
         {
             ProgramDescription current = _description with { Fuel = Volatile.Read(ref _fuel), Calls = Volatile.Read(ref _calls), Pending = _pending };
             return Volatile.Read(ref _commitStarted) is not 0 and var started && Stopwatch.GetElapsedTime(started) is var waited && waited > SlowCommit
-                ? current with { Status = ProgramStatus.Stalled, Detail = $"the store has not answered for {waited.TotalSeconds:0} s" } : current;
+                ? current with { Status = ProgramStatus.Stalled, Detail = $"the store has not replied for {waited.TotalSeconds:0} s" } : current;
         }
         set => _description = value;
     }

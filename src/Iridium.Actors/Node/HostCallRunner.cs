@@ -206,7 +206,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
         var request = new PendingRequest(ProgramId.Parse(Id.Tenant, name), new Terminate());
         if (await SendAsync(request, node.Options.Limits.CallTimeout, stopped).ConfigureAwait(false) is Failed { Kind: FailureKind.Faulted } faulted)
             return HostResultData.Error("RuntimeError", faulted.Message);
-        // Watchers learn of the end before anything that this program does next.
+        // Watchers are notified of the end before anything that this program does next.
         await node.Watches.DeliverAsync().ConfigureAwait(false);
         return HostResultData.None;
     }

@@ -224,7 +224,7 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
         bool isSmall = account == _node && reservation.Bytes + reservation.Wanted <= SmallBytes;
         if (isSmall && needed <= account.Limit + account.Limit / 4) return true;
         if (account.LeavingPrograms > 0) return false;
-        // Nothing can be freed. Whoever did not cause that continues.
+        // Nothing can be freed. The programs that did not cause that continue.
         if (isSmall && _smallBytes <= account.Limit / 2 && (reservation.IsDurable || reservation.Tenant.InMemory <= account.Limit / 4)) return true;
         // Durable programs beyond the limit can be passivated soon. Until then, each that blocks would otherwise let in one more.
         if (reservation.Wanted > 0 && account.Used - account.InMemory > account.Limit) return false;

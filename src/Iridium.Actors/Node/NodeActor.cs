@@ -46,10 +46,10 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         Receive<Rebalance>(_ => OnRebalance());
     }
 
-    /// <summary>Starts the VM of a prompt. Answered with its <see cref="Child"/>, or with a <see cref="Failed"/>.</summary>
+    /// <summary>Starts the VM of a prompt. The reply is its <see cref="Child"/>, or a <see cref="Failed"/>.</summary>
     public sealed record OpenSession(string Tenant);
 
-    /// <summary>Passivates all durable programs. Answered with <see cref="Done"/>, or with a <see cref="Failed"/> if that is not enough.</summary>
+    /// <summary>Passivates all durable programs. The reply is <see cref="Done"/>, or a <see cref="Failed"/> if that is not enough.</summary>
     /// <param name="IsStopping">Whether in-memory programs are ended too. Otherwise an in-memory service makes the request fail.</param>
     public sealed record Vacate(bool IsStopping);
 
@@ -171,11 +171,11 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     {
         if (!_programs.TryGetValue(id, out Child? child) || !child.Actor.Equals(actor)) return;
         if (isRetired) _retired.Enqueue(child);
-        else Forget(child);
+        else Remove(child);
         while (_retired.Count > _node.Options.Node.MaxEndedScripts)
         {
             Child oldest = _retired.Dequeue();
-            Forget(oldest);
+            Remove(oldest);
             // Its subscribers may still be reading its last output.
             Context.System.Scheduler.ScheduleTellOnce(TimeSpan.FromSeconds(5), oldest.Actor, PoisonPill.Instance, Self);
         }
@@ -187,7 +187,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         _awaited.RemoveAll(one => one.Actors.Count == 0);
     }
 
-    private void Forget(Child child)
+    private void Remove(Child child)
     {
         _programs.Remove(child.Activation.Id);
         if (child.SpawnedBy is { } key) _spawned.Remove(key);
@@ -220,15 +220,15 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
                 Answer(new Descriptions([.. describe.Programs.Select(_programs.GetValueOrDefault).OfType<Child>().Select(child => child.Activation.Description)]));
                 break;
             case Evict evict:
-                _node.Catalog.ForgetDeployments();
+                _node.Catalog.InvalidateDeployments();
                 End(Evicted(tenant, evict), _ => new VmActor.Discard(ProgramStatus.Terminated), () => Answer(new Done()));
                 break;
             case RefreshTenant:
-                _node.Catalog.ForgetDeployments();
+                _node.Catalog.InvalidateDeployments();
                 _node.Tenants.ReloadAsync(_node.Tenants[tenant]).PipeTo(sender, success: () => request.Answer(new Done()));
                 break;
             case FindTenant:
-                _node.Tenants.AnswerAsync(tenant).PipeTo(sender, success: found => request.Answer(found));
+                _node.Tenants.DescribeAsync(tenant).PipeTo(sender, success: found => request.Answer(found));
                 break;
             case RefreshDeployment refresh:
                 OfferUpgradesAsync(Named.Where(child => child.Activation.Id.Tenant == tenant && child.Activation.Template.Deployment == refresh.Name))
@@ -261,7 +261,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         ? _programs.GetValueOrDefault(new ProgramId(tenant, evict.Name)) is { } child && child.Activation.Record.Instance == evict.Instance ? [child] : []
         : _programs.Values.Where(one => one.Activation.Id.Tenant == tenant && (evict.Deployment is null || one.Activation.Template.Deployment == evict.Deployment));
 
-    /// <returns>Null if the request was rejected, which has been answered.</returns>
+    /// <returns>Null if the request was rejected, and the sender has been told.</returns>
     private async Task<Verified?> VerifyAsync(Request request, Spawn spawn, IActorRef sender)
     {
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);

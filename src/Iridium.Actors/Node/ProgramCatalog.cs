@@ -70,7 +70,7 @@ internal sealed class ProgramCatalog(StoreSession session)
     /// <summary>Returns the versions that a deployment's keys get. It may have been deleted a moment ago; the store then fences its use.</summary>
     public async ValueTask<Rollout?> FindRolloutAsync(string tenant, string name)
     {
-        // A read that was in flight during ForgetDeployments must not be used after it.
+        // A read that was in flight during InvalidateDeployments must not be used after it.
         (long, long) now = (session.Revision, Volatile.Read(ref _generation));
         if (_deployments.TryGet((tenant, name), out var known) && known.ReadAt == now) return known.Rollout;
         Rollout? found = await Rollout.ReadAsync(await session.GetAsync().ConfigureAwait(false), tenant, name).ConfigureAwait(false);
@@ -78,5 +78,5 @@ internal sealed class ProgramCatalog(StoreSession session)
         return found;
     }
 
-    public void ForgetDeployments() => Interlocked.Increment(ref _generation);
+    public void InvalidateDeployments() => Interlocked.Increment(ref _generation);
 }

@@ -14,7 +14,7 @@ internal static class ProgramInspector
     public static ProgramInspection Inspect(ProgramRuntime runtime, ProgramDescription description, int steps, DateTimeOffset now)
     {
         var debugger = new Debugger(Math.Clamp(steps, 0, MaxTrace));
-        // Some slices only answer a request, and add nothing to the trace.
+        // Some slices only reply to a request, and add nothing to the trace.
         for (int slice = 0; slice < 4 * MaxTrace && debugger.Trace.Length < Math.Min(steps, MaxTrace) && runtime.CanRun; slice++) runtime.RunSlice(debugger, 1, now);
         ProgramMachine current = runtime.Execution.Current!;
         return new ProgramInspection(

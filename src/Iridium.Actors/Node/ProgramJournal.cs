@@ -97,7 +97,7 @@ internal sealed class ProgramJournal(Activation activation, NodeServices node)
         activation.Tenant.Activity.AddFailure(activation.Id, failure, node.Clock.Now);
         (_state, _isStateChanged) = (_state with { Failures = Math.Max(count, _state.Failures), LastFailure = failure }, true);
         string function = failure.Function.Length > 0 ? $"{failure.Function}()" : "its top-level code";
-        // An unnamed script reports to whoever spawned it.
+        // An unnamed script reports to the client that spawned it.
         if (IsNamed) node.Logger.ProgramFailed(activation.Id.Tenant, activation.Id.Name, function, Log.Escape(failure.Message));
     }
 

@@ -10,7 +10,7 @@ using Iridium.Vm.Image;
 namespace Iridium.Actors.Node;
 
 /// <summary>
-/// Answers one program's queries, in order, within the turns of its <see cref="ProgramDriver"/>. Only one copy of the program exists at a
+/// Evaluates one program's queries, in order, within the turns of its <see cref="ProgramDriver"/>. Only one copy of the program exists at a
 /// time. A response passes the output gate, so it never shows state that is not committed.
 /// </summary>
 internal sealed class QueryRunner(ProgramRuntime runtime, ProgramId id, NodeServices node)

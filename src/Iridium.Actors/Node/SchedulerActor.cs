@@ -165,7 +165,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers
         return hasMore;
     }
 
-    /// <summary>A node without a cluster leaves the store to others, until it holds programs that must run and that nobody runs.</summary>
+    /// <summary>A node without a cluster leaves the store to others, until it holds programs that must run and that no node runs.</summary>
     private async Task<bool> DemandLeaseForUnfinishedWorkAsync(IProgramStore store)
     {
         IReadOnlyList<NodeRecord> nodes = await _node.Session.PeekAsync().ConfigureAwait(false);

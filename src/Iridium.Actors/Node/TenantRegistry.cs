@@ -17,7 +17,7 @@ internal sealed class TenantRegistry(ActorSystem system, StoreSession session, M
     /// <summary>The revision of a tenant that was read through another node.</summary>
     private const long RemoteRevision = -1;
 
-    /// <summary>Callers can name tenants that do not exist. Such a tenant is forgotten after this many newer names.</summary>
+    /// <summary>Callers can name tenants that do not exist. Such a tenant is dropped after this many newer names.</summary>
     private const int MaxRecentNames = 5000;
 
     private readonly ConcurrentDictionary<string, Tenant> _tenants = [];
@@ -59,7 +59,7 @@ internal sealed class TenantRegistry(ActorSystem system, StoreSession session, M
         {
             if (onlyIfStale && !IsStale(tenant)) return;
             long revision = session.Store is null ? RemoteRevision : session.Revision;
-            IResponse? response = revision != RemoteRevision ? await AnswerAsync(tenant.Name).ConfigureAwait(false)
+            IResponse? response = revision != RemoteRevision ? await DescribeAsync(tenant.Name).ConfigureAwait(false)
                 : FindReader() is not { } reader ? null
                 : await Outbox.SendToNodeAsync(reader.Profile.Alias, tenant.Name, new FindTenant(), options.Node.ListTimeout, CancellationToken.None).ConfigureAwait(false);
             if (response is not TenantFound found) return;
@@ -79,7 +79,7 @@ internal sealed class TenantRegistry(ActorSystem system, StoreSession session, M
 
     /// <summary>Reads a tenant from this node's store.</summary>
     /// <returns>A <see cref="TenantFound"/>, or a <see cref="Failed"/> if the store is unavailable.</returns>
-    public async Task<IResponse> AnswerAsync(string name)
+    public async Task<IResponse> DescribeAsync(string name)
     {
         try
         {

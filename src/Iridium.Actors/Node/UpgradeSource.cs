@@ -30,7 +30,7 @@ internal static class UpgradeSource
     /// <summary>Offers active programs the versions of their deployments. When the task completes, their next requests wait for the upgrade.</summary>
     public static async Task OfferAsync(NodeServices node, IReadOnlyList<NodeActor.Child> programs)
     {
-        node.Catalog.ForgetDeployments();
+        node.Catalog.InvalidateDeployments();
         foreach (IGrouping<(string Tenant, string Name), NodeActor.Child> deployment in programs.GroupBy(child => (child.Activation.Id.Tenant, child.Activation.Template.Deployment)))
         {
             // One read fills the cache for all.

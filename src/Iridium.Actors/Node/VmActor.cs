@@ -25,7 +25,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
 
     private const int OutputBatch = 64 << 10;
 
-    /// <summary>How long requests that were already on their way are told to try again, which is quicker than their timeout.</summary>
+    /// <summary>How long requests that were already in flight are told to try again, which is faster than their timeout.</summary>
     private static readonly TimeSpan Linger = TimeSpan.FromSeconds(1);
 
     /// <summary>The pause after a failure, before the program can be activated again.</summary>
@@ -66,7 +66,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
         _requests = new RequestQueue(_journal, Context.System, self, activation.IsNew);
     }
 
-    /// <summary>The sender is the program's entity, which is answered with <see cref="Activated"/>.</summary>
+    /// <summary>The sender is the program's entity, which gets the reply <see cref="Activated"/>.</summary>
     public sealed record Attach;
 
     public sealed record Passivate(Passivation Reason);
@@ -412,7 +412,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
             var failure = new Failed(FailureKind.Quota, $"Tenant {tenant.Name} has {tenant.MaxPrograms:N0} programs, which is its limit (MaxPrograms). Delete some, or raise the limit.");
             foreach (Requester requester in _requests.TakeAll().Concat(Runtime.TakeRequesters())) _driver!.Respond(requester, failure);
         }
-        else if (!_journal.IsClaimed) _node.Catalog.ForgetDeployments();
+        else if (!_journal.IsClaimed) _node.Catalog.InvalidateDeployments();
         Deactivate();
     }
 

@@ -24,7 +24,7 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         List<PendingCommit> nearLimit = [];
         foreach (PendingCommit commit in commits)
         {
-            (commit.Guard, commit.Refusal) = (null, CommitOutcome.Fenced);
+            (commit.Guard, commit.Rejection) = (null, CommitOutcome.Fenced);
             if (commit.Commit.OriginBlobs is not null && _origins[OriginKey.Of(commit.Commit.Program)] is null) continue;
             if (commit.Commit.Kind != CommitKind.Create) commit.Guard = GuardEpoch(commit);
             else if (!TryGuardCreation(commit)) nearLimit.Add(commit);
@@ -108,7 +108,7 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         _tenants[commit.Tenant].Creations.RemoveAll(guard => guard.Changes == 0);
         SqlQuery<ProgramRecord>? existing = TryGuardCreation(commit) ? null : CatalogTable.Find(transaction, commit.Commit.Program.Id);
         await transaction.FlushAsync().ConfigureAwait(false);
-        if (existing is { Rows: [] }) commit.Refusal = CommitOutcome.TooManyPrograms;
+        if (existing is { Rows: [] }) commit.Rejection = CommitOutcome.TooManyPrograms;
     }
 
     private async ValueTask WriteDataAsync(List<PendingCommit> accepted)

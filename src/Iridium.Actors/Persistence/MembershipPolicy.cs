@@ -65,7 +65,7 @@ internal static class MembershipPolicy
         MemberRecord[] members = [.. others.Where(row => row.IsAdmitted)];
         if (members.Any(row => IsInCluster(row, situation))) return Stay();
         if (members.All(row => IsDead(row.Node, situation))) return new MemberDecision(MemberAction.Found, [.. members.Select(row => row.Node.Id)]);
-        // A node that has just joined learns of the members one by one.
+        // A node that has just joined discovers the members one by one.
         return new MemberDecision(!situation.Cluster.IsEmpty && situation.Observed > Grace ? MemberAction.Stop : MemberAction.Join, []);
 
         MemberDecision Stay() => new(MemberAction.Stay, [.. others.Where(row => IsGone(row, situation)).Select(row => row.Node.Id)]);

@@ -35,11 +35,11 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
 
     public bool ChangesTenant => Commit.State is not null || Commit.UsedCalls != 0 || Commit.UsedFuel != 0;
 
-    /// <summary>The statement that changes one row if the commit is accepted; null if it was refused without one.</summary>
+    /// <summary>The statement that changes one row if the commit is accepted; null if it was rejected without one.</summary>
     public SqlStatement? Guard { get; set; }
 
     /// <summary>The outcome if it is not accepted.</summary>
-    public CommitOutcome Refusal { get; set; }
+    public CommitOutcome Rejection { get; set; }
 
-    public CommitOutcome Outcome => Guard?.Changes == 1 ? CommitOutcome.Committed : Refusal;
+    public CommitOutcome Outcome => Guard?.Changes == 1 ? CommitOutcome.Committed : Rejection;
 }

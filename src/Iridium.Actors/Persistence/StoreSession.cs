@@ -25,7 +25,7 @@ internal sealed class StoreSession(IProgramStore? store, ActorSystem system, Mem
     private string? _mismatch;
     private string? _reported;
     private string? _lostTo;
-    private long _refusedSince;
+    private long _deniedSince;
     private long _refreshes;
     private volatile bool _isOpen;
     private volatile bool _isDemanded = !membership.HasClustering;
@@ -51,7 +51,7 @@ internal sealed class StoreSession(IProgramStore? store, ActorSystem system, Mem
 
     /// <summary>Whether <see cref="Problem"/> needs an operator, so that callers should be told rather than wait.</summary>
     public bool IsProblemLasting => store is null || _mismatch is not null
-        || (_refusedSince != 0 && Stopwatch.GetElapsedTime(_refusedSince) > LeasePolicy.Duration + LeasePolicy.RenewInterval);
+        || (_deniedSince != 0 && Stopwatch.GetElapsedTime(_deniedSince) > LeasePolicy.Duration + LeasePolicy.RenewInterval);
 
     /// <summary>The registered nodes, as of the latest renewal.</summary>
     public IReadOnlyList<NodeRecord> Nodes { get; private set; } = [];
@@ -200,7 +200,7 @@ internal sealed class StoreSession(IProgramStore? store, ActorSystem system, Mem
         LeaseRenewal renewal = await renewed.RenewLeaseAsync(Self, nodes => (rival = LeasePolicy.FindRival(nodes, view)) is null).ConfigureAwait(false);
         clock.Synchronize(renewal.Now, Stopwatch.GetElapsedTime(began));
         (Nodes, Revision) = (renewal.Nodes, renewal.Revision);
-        _refusedSince = renewal.IsGranted ? 0 : _refusedSince == 0 ? began : _refusedSince;
+        _deniedSince = renewal.IsGranted ? 0 : _deniedSince == 0 ? began : _deniedSince;
         SetLease(renewal.IsGranted);
         return renewal.IsGranted ? null
             : $"The store ({renewed.Description}) is in use by another cluster, that of node {rival!.Alias} at {rival.Address}. Join it, or set another iridium.store.location.";
@@ -220,7 +220,7 @@ internal sealed class StoreSession(IProgramStore? store, ActorSystem system, Mem
     {
         Problem = problem;
         // The lease of a cluster that was killed takes a few seconds to expire, which is not worth a warning.
-        string? reported = _refusedSince != 0 && !IsProblemLasting ? null : problem;
+        string? reported = _deniedSince != 0 && !IsProblemLasting ? null : problem;
         if (reported == _reported) return;
         membership.SetStoreProblem(_reported = reported);
         if (reported is not null) logger.StoreProblem(reported);

@@ -5,17 +5,17 @@ namespace Iridium.Actors.Protocol;
 /// <summary>A request to the NodeActor of <see cref="ProgramId.Node"/>.</summary>
 internal interface INodeRequest : IRequest;
 
-/// <summary>Starts an unnamed script. Answered with <see cref="Spawned"/>.</summary>
+/// <summary>Starts an unnamed script. The reply is <see cref="Spawned"/>.</summary>
 /// <param name="Template">A serialized template.</param>
 /// <param name="Image">Empty for an interactive session.</param>
 internal sealed record Spawn(byte[] Template, byte[] Image) : INodeRequest;
 
 internal sealed record Spawned(ProgramId Program) : IResponse;
 
-/// <summary>Answered with <see cref="Descriptions"/> of the tenant's unnamed scripts.</summary>
+/// <summary>The reply is <see cref="Descriptions"/> of the tenant's unnamed scripts.</summary>
 internal sealed record ListScripts : INodeRequest;
 
-/// <summary>Answered with <see cref="Descriptions"/> of those of the programs that are active on the node.</summary>
+/// <summary>The reply is <see cref="Descriptions"/> of those of the programs that are active on the node.</summary>
 internal sealed record Describe(ImmutableArray<ProgramId> Programs) : INodeRequest;
 
 internal sealed record Descriptions(ImmutableArray<ProgramDescription> Programs) : IResponse;
@@ -23,10 +23,10 @@ internal sealed record Descriptions(ImmutableArray<ProgramDescription> Programs)
 /// <summary>Stops activations whose catalog rows were deleted: one instance, a deployment's instances, or with neither all of the tenant's.</summary>
 internal sealed record Evict(string? Name = null, long Instance = 0, string? Deployment = null) : INodeRequest;
 
-/// <summary>Reloads the tenant's limits and suspension, and forgets its cached deployments.</summary>
+/// <summary>Reloads the tenant's limits and suspension, and drops its cached deployments.</summary>
 internal sealed record RefreshTenant : INodeRequest;
 
-/// <summary>Reads the tenant for a node that lacks the cluster's store. Answered with <see cref="TenantFound"/>.</summary>
+/// <summary>Reads the tenant for a node that lacks the cluster's store. The reply is <see cref="TenantFound"/>.</summary>
 internal sealed record FindTenant : INodeRequest;
 
 /// <param name="Tenant">Null if the store does not know it.</param>
@@ -38,12 +38,12 @@ internal sealed record RefreshDeployment(string Name) : INodeRequest;
 /// <summary>Passivates a program if it is active on the node, because its catalog row was taken from it.</summary>
 internal sealed record Release(string Name) : INodeRequest;
 
-/// <summary>Answered with the <see cref="Usage"/> that the node has not yet written to the store.</summary>
+/// <summary>The reply is the <see cref="Usage"/> that the node has not yet written to the store.</summary>
 internal sealed record GetUsage : INodeRequest;
 
 internal sealed record Usage(long Calls, long Fuel) : IResponse;
 
-/// <summary>Answered with the tenant's <see cref="RecentActivity"/>.</summary>
+/// <summary>The reply is the tenant's <see cref="RecentActivity"/>.</summary>
 internal sealed record GetActivity : INodeRequest;
 
 internal sealed record RecentActivity(NodeActivity Activity) : IResponse;
@@ -51,7 +51,7 @@ internal sealed record RecentActivity(NodeActivity Activity) : IResponse;
 /// <summary>Passivates the node's durable programs and stops it from activating named programs.</summary>
 internal sealed record Drain : INodeRequest;
 
-/// <summary>Asks a NodeActor for a program's VmActor. Answered, possibly by another node, with <see cref="Activated"/> or <see cref="NotActivated"/>.</summary>
+/// <summary>Asks a NodeActor for a program's VmActor. The reply, possibly from another node, is <see cref="Activated"/> or <see cref="NotActivated"/>.</summary>
 /// <param name="Creation">Null if the program must not be created.</param>
 /// <param name="Hops">How often the request was redirected.</param>
 /// <param name="ReleasedBy">The id of a node that has confirmed that it does not run the program, although the catalog may name it.</param>

@@ -53,7 +53,7 @@ internal enum CallMode
     OneWay,
 }
 
-/// <summary>Calls a function, creating the instance if necessary. Answered with <see cref="Returned"/>, <see cref="Accepted"/> or <see cref="Failed"/>.</summary>
+/// <summary>Calls a function, creating the instance if necessary. The reply is <see cref="Returned"/>, <see cref="Accepted"/> or <see cref="Failed"/>.</summary>
 /// <param name="Function">Empty to wait only for the top-level code.</param>
 internal sealed record Invoke(string Function, byte[] Arguments, CallMode Mode) : IRequest
 {
@@ -86,20 +86,20 @@ internal sealed record Creation(string? Template, string? Node, string? SourceHa
 /// <param name="Line">Null closes the input.</param>
 internal sealed record WriteLine(string? Line) : IRequest;
 
-/// <summary>Answered with the call's result, with <see cref="Accepted"/> while it is pending, or with a <see cref="Failed"/>.</summary>
+/// <summary>The reply is the call's result, <see cref="Accepted"/> while it is pending, or a <see cref="Failed"/>.</summary>
 /// <param name="Key">A <see cref="CallId.Key"/>.</param>
 /// <param name="Waits">Whether the result follows <see cref="Accepted"/> when there is one.</param>
 internal sealed record GetResult(string Key, bool Waits) : IRequest;
 
-/// <summary>Answered with <see cref="Accepted"/> if the call was pending, with its result if it had one, or with a <see cref="Failed"/>.</summary>
+/// <summary>The reply is <see cref="Accepted"/> if the call was pending, its result if it had one, or a <see cref="Failed"/>.</summary>
 /// <param name="Key">A <see cref="CallId.Key"/>.</param>
 internal sealed record CancelCall(string Key) : IRequest;
 
-/// <summary>Evaluates a Python expression on a copy of the program. Answered with <see cref="Returned"/> or <see cref="Failed"/>.</summary>
+/// <summary>Evaluates a Python expression on a copy of the program. The reply is <see cref="Returned"/> or <see cref="Failed"/>.</summary>
 internal sealed record Query(string Expression) : IRequest;
 
-/// <summary>A long poll for what a subscriber has not seen. Answered with <see cref="Updates"/>.</summary>
-/// <param name="Subscriber">Identifies the subscription; 0 for a single read, which is answered at once.</param>
+/// <summary>A long poll for what a subscriber has not seen. The reply is <see cref="Updates"/>.</summary>
+/// <param name="Subscriber">Identifies the subscription; 0 for a single read, which gets its reply at once.</param>
 /// <param name="Exits">The run of the latest exit that was seen.</param>
 /// <param name="Run">The latest run that was seen to start.</param>
 /// <param name="InputRequest">The latest <see cref="Updates.InputRequest"/> that was seen.</param>
@@ -110,21 +110,21 @@ internal sealed record Unsubscribe(long Subscriber) : IRequest;
 
 internal sealed record Inspect(int TraceInstructions) : IRequest;
 
-/// <summary>Answered with <see cref="Variables"/>.</summary>
+/// <summary>The reply is <see cref="Variables"/>.</summary>
 internal sealed record ReadVariables(VariableQuery Query) : IRequest;
 
 internal sealed record Terminate : IRequest;
 
-/// <summary>Answered with <see cref="Done"/> when the program runs on that node, which the catalog already names as preferred.</summary>
+/// <summary>The reply is <see cref="Done"/> when the program runs on that node, which the catalog already names as preferred.</summary>
 internal sealed record MoveTo(string Node) : IRequest;
 
-/// <summary>Activates a passivated program. Answered with <see cref="Done"/> when its owner is committed.</summary>
+/// <summary>Activates a passivated program. The reply is <see cref="Done"/> when its owner is committed.</summary>
 internal sealed record Wake : IRequest;
 
-/// <summary>Upgrades a program now if it can be, even to a version that it has rejected. Answered with its <see cref="Descriptions"/> afterward.</summary>
+/// <summary>Upgrades a program now if it can be, even to a version that it has rejected. The reply is its <see cref="Descriptions"/> afterward.</summary>
 internal sealed record Upgrade : IRequest;
 
-/// <summary>Copies an in-memory program for a plan. Answered with <see cref="StateCopied"/>.</summary>
+/// <summary>Copies an in-memory program for a plan. The reply is <see cref="StateCopied"/>.</summary>
 internal sealed record CopyState : IRequest;
 
 internal sealed record StateCopied(byte[] Snapshot) : IResponse;

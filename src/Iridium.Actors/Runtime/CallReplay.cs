@@ -35,7 +35,7 @@ internal sealed class CallReplay
         public string? Result { get; set; }
 
         /// <summary>Whether it never ran, because an earlier call waits for a result that was not recorded.</summary>
-        public bool IsCutOff { get; init; }
+        public bool IsSkipped { get; init; }
     }
 
     /// <summary>A call to a host function or another program.</summary>
@@ -82,7 +82,7 @@ internal sealed class CallReplay
         (int calls, List<ReplayDifference> differences) = (0, []);
         // Tasks that were waiting at the start can make calls before any input does.
         if (DifferenceOfCalls(-1) is { } early) (calls, differences) = (1, [new ReplayDifference(program, "a waiting task", early)]);
-        for (int index = 0; index < _inputs.Count && !_inputs[index].IsCutOff; index++, calls++)
+        for (int index = 0; index < _inputs.Count && !_inputs[index].IsSkipped; index++, calls++)
         {
             if (DifferenceOf(index) is { } description) differences.Add(new ReplayDifference(program, _baseline!._inputs[index].Label, description));
         }
@@ -125,9 +125,9 @@ internal sealed class CallReplay
 
     private void Begin(string label)
     {
-        bool isCutOff = _baseline is not null && (_inputs is [.., { IsCutOff: true }]
+        bool isSkipped = _baseline is not null && (_inputs is [.., { IsSkipped: true }]
             || (Runtime.Execution.Current!.IsRunning && _exchanges.Exists(exchange => exchange is { IsDone: false, Match: null })));
-        _inputs.Add(new Input(label) { IsCutOff = isCutOff });
+        _inputs.Add(new Input(label) { IsSkipped = isSkipped });
         if (!Runtime.Execution.Current!.IsRunning) _current = _inputs.Count - 1;
     }
 
@@ -154,10 +154,10 @@ internal sealed class CallReplay
             foreach ((_, ProgramFailure failure) in Runtime.TakeFailures().Where(_ => _current >= 0 && _inputs[_current].Response is null))
                 Respond(_inputs[_current], new Failed(FailureKind.Raised, failure.Message));
         }
-        while (_exchanges.Find(IsAnswerable) is { } answerable && Answer(answerable));
+        while (_exchanges.Find(HasResult) is { } ready && Answer(ready));
     }
 
-    private bool IsAnswerable(Exchange made) => !made.IsDone
+    private bool HasResult(Exchange made) => !made.IsDone
         && (made.Effect is ProgramEffect.Send { Invoke.Mode: CallMode.OneWay } || (made.Match ?? made) is { Result: not null } source && source.CompletedAt <= _position);
 
     private bool Answer(Exchange made)

@@ -230,7 +230,7 @@ internal sealed class CallRunner
         }
         else
         {
-            // The memory is full, or the program has damaged its loop. The same step would fail for ever.
+            // The memory is full, or the program has corrupted its loop. The same step would fail for ever.
             current.Calls!.DropTasks();
             _host.Operations.Undo(0);
             _failures.ReportUnobserved("asyncio", result);
@@ -247,11 +247,11 @@ internal sealed class CallRunner
         if (_log.IsLive && _context.Template.IsDurable) _log.RecordProgress();
         // No replay should have to reproduce the exact instruction at which a limit was reached.
         if (result.FailureKind == FailureKind.Limit) RequireSnapshot();
-        // Whoever cancelled a call expects it to end that way.
+        // The caller that cancelled a call expects it to end that way.
         if (result.Failure != 0 && call is { CallMode: not CallMode.Call } && result.Type != CallResult.Cancelled) _failures.ReportUnobserved(call.Function, result);
         else if ((result.Failure != 0 && call is null) || result.FailureKind is FailureKind.Limit or FailureKind.Faulted)
             _failures.Report(call?.Function ?? "", result.Type, result.Message, result.Traceback);
-        // Its caller has stopped waiting. A replay may learn that earlier, so the failure is not counted.
+        // Its caller has stopped waiting. A replay may apply that event earlier, so the failure is not counted.
         else if (result.Failure != 0 && _log.IsLive && call is { IsRetained: true, IdempotencyKey: "" } && result.Type != CallResult.Cancelled)
             _failures.ReportUncounted(call.Function, result);
         _output.Flush(_log.Clock.Now);

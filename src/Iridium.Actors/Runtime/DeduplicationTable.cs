@@ -6,16 +6,16 @@ namespace Iridium.Actors.Runtime;
 /// </summary>
 internal sealed class DeduplicationTable
 {
-    /// <summary>Senders that have been silent for this long are forgotten.</summary>
+    /// <summary>Senders that have been silent for this long are removed.</summary>
     private const long RetentionMilliseconds = 7 * TimeSpan.MillisecondsPerDay;
 
-    /// <summary>Results that nobody has asked for again in this time are dropped; a lost reply is requested within seconds.</summary>
+    /// <summary>Results that have not been requested again in this time are dropped; a lost reply is requested within seconds.</summary>
     private const long ResultRetentionMilliseconds = TimeSpan.MillisecondsPerDay;
 
     /// <summary>Beyond this size, the results of the senders that have been silent longest are dropped early.</summary>
     private const int MaxBytes = 64 << 20;
 
-    /// <summary>Beyond this number, the senders that have been silent longest are forgotten early.</summary>
+    /// <summary>Beyond this number, the senders that have been silent longest are removed early.</summary>
     private const int MaxSenders = 200_000;
 
     private const int SenderBytes = 200;
@@ -29,7 +29,7 @@ internal sealed class DeduplicationTable
     private readonly Dictionary<long, SenderState> _senders;
     private readonly Func<IEnumerable<long>>? _waiting;
 
-    /// <param name="waiting">Returns the senders whose calls have no result yet. They may repeat those at any time, so they are never forgotten.</param>
+    /// <param name="waiting">Returns the senders whose calls have no result yet. They may repeat those at any time, so they are never removed.</param>
     public DeduplicationTable(IEnumerable<SenderState> restored, Func<IEnumerable<long>>? waiting = null)
     {
         _waiting = waiting;

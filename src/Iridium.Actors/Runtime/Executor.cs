@@ -5,7 +5,7 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Actors.Runtime;
 
-/// <summary>Drives a program's machine: it runs it, answers its requests, and ends and restarts runs. A service's calls are left to <see cref="CallRunner"/>.</summary>
+/// <summary>Drives a program's machine: it runs it, replies to its requests, and ends and restarts runs. A service's calls are left to <see cref="CallRunner"/>.</summary>
 internal sealed class Executor : IExecutionState
 {
     /// <summary>What starting or finishing a call counts against a slice's fuel.</summary>
@@ -141,7 +141,7 @@ internal sealed class Executor : IExecutionState
         if (current.Machine.PendingRequest is { } request)
         {
             fuel -= request.Kind == HostRequestKind.Function ? StepFuel : 1;
-            return TryAnswer(current, request);
+            return TryReply(current, request);
         }
         long slice = Kind == ProgramKind.Service ? Math.Clamp(current.CallFuelLeft, 1, fuel) : fuel;
         fuel -= Math.Max(1, engine.Run(current.Machine, slice, _output.Printed).FuelUsed);
@@ -287,7 +287,7 @@ internal sealed class Executor : IExecutionState
         Service.RequireSnapshot();
     }
 
-    private bool TryAnswer(ProgramMachine current, HostRequest request)
+    private bool TryReply(ProgramMachine current, HostRequest request)
     {
         switch (request.Kind)
         {
@@ -328,7 +328,7 @@ internal sealed class Executor : IExecutionState
             RestartLimits.Decide(exit, (RestartPolicy)_context.Template.Restart, _context.Options.Vm.Restart, _recentRestarts, _log.Clock.Monotonic);
         if (exit.RestartDue > 0) _log.RecordTime();
         _log.Record(new ProgramEvent { Exited = exit });
-        // The catalog must have an in-memory program's end, too, before anyone learns of it.
+        // The catalog must have an in-memory program's end, too, before it is reported.
         _gate.RequireCommit();
         Exit(exit);
         return true;

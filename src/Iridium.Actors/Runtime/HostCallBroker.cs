@@ -148,7 +148,7 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
         machine.Calls.CompleteHostCall(result.ToData());
     }
 
-    /// <summary>Forgets the pending call, because it has completed or the code that made it was dropped.</summary>
+    /// <summary>Clears the pending call, because it has completed or the code that made it was dropped.</summary>
     public void Cancel()
     {
         if (log.IsLive && _request is HostCallRequest.Call) gate.Emit(new ProgramEffect.Abandon(Pending!.Message));

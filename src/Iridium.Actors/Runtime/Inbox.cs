@@ -202,7 +202,7 @@ internal sealed class Inbox
         return results;
     }
 
-    /// <summary>Forgets the results that a replay has derived again although they have expired.</summary>
+    /// <summary>Drops the results that a replay has derived again although they have expired.</summary>
     /// <param name="time">Unix milliseconds.</param>
     public void DropResultsBefore(long time)
     {

@@ -37,7 +37,7 @@ internal sealed partial class Template
         Image = hash,
         Module = module,
         Kind = (int)kind,
-        // A started module is identified by its own source alone, because its image also contains whoever started it.
+        // A started module is identified by its own source alone, because its image also contains the module that started it.
         SourceHash = Convert.ToHexString(image.SourceHash(module).Span) + (module.Length > 0 ? "" : Convert.ToHexString(image.SourceHash().Span)),
         HostFunctions = { image.Version == InstructionSet.ValueVersion ? HostImports.Of(image) : [] },
         Migrations = { ProgramUpgrades.MigrationsOf(image) },

@@ -5,7 +5,7 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Actors.Runtime;
 
-/// <summary>Answers the top-level code and the migrations of one upgrade. It only collects their effects, because the upgrade may be rejected.</summary>
+/// <summary>Serves the requests of the top-level code and the migrations of one upgrade. It only collects their effects, because the upgrade may be rejected.</summary>
 internal sealed class UpgradeHost(ProgramContext context, Template target, ProgramClock clock, Schedule schedule, Inbox inbox, Executor executor) : IUpgradeHost
 {
     private const int MaxDeferred = 1000;

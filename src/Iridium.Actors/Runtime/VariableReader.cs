@@ -3,7 +3,7 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Actors.Runtime;
 
-/// <summary>Answers a <see cref="VariableQuery"/>, for the debugger and for a live program.</summary>
+/// <summary>Evaluates a <see cref="VariableQuery"/>, for the debugger and for a live program.</summary>
 internal static class VariableReader
 {
     /// <param name="depth">The depth of a frame; 0 for the main module.</param>

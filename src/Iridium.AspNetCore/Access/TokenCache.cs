@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 namespace Iridium.AspNetCore.Access;
 
 /// <summary>
-/// Keeps the store off the path of most requests. While the store is unavailable, recent answers stay valid, so that operators and
+/// Keeps the store off the path of most requests. While the store is unavailable, recent results stay valid, so that operators and
 /// metrics collectors keep their access when they need it most.
 /// </summary>
 internal sealed class TokenCache(IServiceProvider services, TimeProvider? time = null)
@@ -17,7 +17,7 @@ internal sealed class TokenCache(IServiceProvider services, TimeProvider? time =
 
     private static readonly TimeSpan StoreTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long to wait for the store when there is an earlier answer to fall back on.</summary>
+    /// <summary>How long to wait for the store when there is an earlier result to fall back on.</summary>
     private static readonly TimeSpan RefreshTimeout = TimeSpan.FromSeconds(2);
 
     private readonly TimeProvider _time = time ?? TimeProvider.System;

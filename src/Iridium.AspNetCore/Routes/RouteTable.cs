@@ -25,7 +25,7 @@ internal sealed class RouteTable
 
     public ImmutableArray<ApiRoute> Routes { get; }
 
-    /// <summary>Answers every other request below the prefix with problem details.</summary>
+    /// <summary>Responds to every other request below the prefix with problem details.</summary>
     public ApiRoute Unmatched { get; }
 
     private Task<JsonObject> Describe(ApiRequest request) => Task.FromResult(ApiDocument.Describe(request, Routes));

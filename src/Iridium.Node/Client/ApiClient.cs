@@ -9,7 +9,7 @@ using Iridium.Node.Options;
 
 namespace Iridium.Node.Client;
 
-/// <summary>The server answered with problem details.</summary>
+/// <summary>The server responded with problem details.</summary>
 internal sealed class ApiException(int status, JsonElement problem) : Exception(problem.Text("detail"))
 {
     public int Status => status;
@@ -18,7 +18,7 @@ internal sealed class ApiException(int status, JsonElement problem) : Exception(
 }
 
 /// <summary>Sends requests to the HTTP API of a node or an application.</summary>
-/// <remarks>Its methods throw <see cref="ApiException"/> for an error response, and <see cref="UserErrorException"/> if no API answers.</remarks>
+/// <remarks>Its methods throw <see cref="ApiException"/> for an error response, and <see cref="UserErrorException"/> if no API replies.</remarks>
 internal sealed class ApiClient : IDisposable
 {
     public const string DefaultServer = "http://127.0.0.1:9110";
@@ -127,7 +127,7 @@ internal sealed class ApiClient : IDisposable
             if (response.Content.Headers.ContentType?.MediaType == "application/problem+json" && await ReadAsync(response) is var problem
                 && problem.Text("type").StartsWith("urn:iridium:", StringComparison.Ordinal))
                 throw new ApiException(status, problem);
-            // An application's own authorization answers before the API does.
+            // An application's own authorization responds before the API does.
             throw status is 401 or 403
                 ? new ApiException(status, JsonElement.Parse($$"""{"status":{{status}},"detail":"The application rejected the request's credentials."}"""))
                 : NotAnApi(response);
@@ -165,7 +165,7 @@ internal sealed class ApiClient : IDisposable
     }
 
     private UserErrorException NotReached(string cause) =>
-        new(new($"no node answered: {cause}", Address, "is the node running? It prints its HTTP address when it starts", ExitCode.NotReached));
+        new(new($"no node replied: {cause}", Address, "is the node running? It prints its HTTP address when it starts", ExitCode.NotReached));
 
     private UserErrorException NotAnApi(HttpResponseMessage response) => new(new(
         $"the response (status {(int)response.StatusCode}) is not from Iridium's API", Address,

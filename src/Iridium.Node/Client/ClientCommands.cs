@@ -58,7 +58,7 @@ internal sealed class ClientCommands
         : [];
 
     /// <param name="variable">Reads an environment variable.</param>
-    /// <exception cref="UserErrorException">The command line is wrong, or no API answers.</exception>
+    /// <exception cref="UserErrorException">The command line is wrong, or no API replies.</exception>
     public async Task<ExitCode> RunAsync(
         ParseResult parsed, Func<string, string?> variable, bool json, TextWriter output, TextWriter errors, CancellationToken interrupted)
     {

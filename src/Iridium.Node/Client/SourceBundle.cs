@@ -37,7 +37,7 @@ internal sealed class SourceBundle(string file)
             : throw new UserErrorException(new("only Python source can be deployed", file, "give a .py file in UTF-8", ExitCode.Stopped));
     }
 
-    /// <summary>Compiles the program only to learn what it imports. The server, which knows the host functions, reports the errors.</summary>
+    /// <summary>Compiles the program only to find what it imports. The server, which knows the host functions, reports the errors.</summary>
     private JsonObject FindImports(string source)
     {
         var files = new PythonFiles(file, SourceFiles.MaxProgramBytes);

@@ -23,19 +23,19 @@ internal sealed class HttpSecurity
         _settings = settings;
         IsLoopback = PortCheck.IsLoopback(settings.Http.Endpoint.Host);
         if (settings.RemoteAccess && !PortCheck.IsLoopback(settings.RemoteShell.Endpoint.Host))
-            throw Refuse("the remote shell has no authentication, so it listens only on loopback", settings.RemoteShell.HostWhere, "use 127.0.0.1, and reach it through an SSH tunnel");
+            throw Reject("the remote shell has no authentication, so it listens only on loopback", settings.RemoteShell.HostWhere, "use 127.0.0.1, and reach it through an SSH tunnel");
         if ((settings.JwtAuthority is null) != (settings.JwtAudience is null))
-            throw Refuse("JWT authentication needs both an authority and an audience", "--jwt-authority and --jwt-audience", "give both, or neither");
+            throw Reject("JWT authentication needs both an authority and an audience", "--jwt-authority and --jwt-audience", "give both, or neither");
         if (settings.JwtAuthority is { } authority
             && !(Uri.TryCreate(authority, UriKind.Absolute, out Uri? url) && url is { Scheme: "https" } or { Scheme: "http", IsLoopback: true }))
-            throw Refuse($"`{authority}` is not an HTTPS URL", "--jwt-authority", "give the issuer URL of an OpenID Connect provider");
-        if (settings is { HttpCertificate: null, HttpKey: not null }) throw Refuse("a key was given without a certificate", "--http-key", "give --http-certificate too");
+            throw Reject($"`{authority}` is not an HTTPS URL", "--jwt-authority", "give the issuer URL of an OpenID Connect provider");
+        if (settings is { HttpCertificate: null, HttpKey: not null }) throw Reject("a key was given without a certificate", "--http-key", "give --http-certificate too");
         if (settings.HttpCertificate is { } file) _https = LoadCertificate(file, settings.HttpKey);
         else if (!IsLoopback && settings.Tls is { } folder)
             _https = LoadCertificate(Path.Combine(folder, NodeCertificate.CertificateFile), Path.Combine(folder, NodeCertificate.KeyFile));
         else if (!IsLoopback && !settings.Insecure)
         {
-            throw Refuse($"other machines can reach {settings.Http.Endpoint.Host}, so the HTTP API needs HTTPS", settings.Http.HostWhere,
+            throw Reject($"other machines can reach {settings.Http.Endpoint.Host}, so the HTTP API needs HTTPS", settings.Http.HostWhere,
                 "give --tls, or --http-certificate and --http-key, or --insecure if a proxy or the network protects it");
         }
     }
@@ -47,7 +47,7 @@ internal sealed class HttpSecurity
     /// <summary>Whether other machines need no credentials until a token is created.</summary>
     public bool IsOpenToNetwork => !IsLoopback && _settings is { Insecure: true, JwtAuthority: null };
 
-    /// <exception cref="UserErrorException">Nobody could authenticate.</exception>
+    /// <exception cref="UserErrorException">No client could authenticate.</exception>
     public async Task CheckAuthenticationAsync(IServiceProvider node, CancellationToken cancellationToken)
     {
         if (IsLoopback || _settings.Insecure || _settings.JwtAuthority is not null) return;
@@ -60,7 +60,7 @@ internal sealed class HttpSecurity
             // The node must be able to start during an outage, and the API rejects requests that it cannot authenticate.
             return;
         }
-        throw Refuse($"other machines can reach {_settings.Http.Endpoint.Host}, so the HTTP API needs authentication", _settings.Http.HostWhere,
+        throw Reject($"other machines can reach {_settings.Http.Endpoint.Host}, so the HTTP API needs authentication", _settings.Http.HostWhere,
             "create a token with `iridium store token NAME`, or give --jwt-authority and --jwt-audience");
     }
 
@@ -106,11 +106,11 @@ internal sealed class HttpSecurity
         }
         catch (Exception failure) when (failure is CryptographicException or IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw Refuse($"the certificate cannot be loaded: {failure.Message}", file, "give a PEM certificate, and its unencrypted PEM key with --http-key");
+            throw Reject($"the certificate cannot be loaded: {failure.Message}", file, "give a PEM certificate, and its unencrypted PEM key with --http-key");
         }
     }
 
-    private static UserErrorException Refuse(string what, string where, string next) => new(new UserError(what, where, next));
+    private static UserErrorException Reject(string what, string where, string next) => new(new UserError(what, where, next));
 
     private sealed class NoAuthenticationConfiguration : IAuthenticationConfigurationProvider
     {

@@ -112,7 +112,7 @@ internal sealed class DoctorCommand(NodeSettings settings, Config file, TextWrit
                 : await ConnectAsync(address, mayUseTls: protocol == "akka.tcp" && !nodes.Any(node => node.Address == text));
             if (problem is not null) Fail("peer", $"{text}: {problem}");
             else if (nodes.Any(node => node.Address == text)) Write("ok", "peer", text);
-            else Write("warning", "peer", $"{text} answers, but has not registered in this store under that address; check that both nodes have the same --store");
+            else Write("warning", "peer", $"{text} replies, but has not registered in this store under that address; check that both nodes have the same --store");
         }
     }
 
@@ -128,7 +128,7 @@ internal sealed class DoctorCommand(NodeSettings settings, Config file, TextWrit
         }
         catch (Exception failure) when (failure is SocketException or OperationCanceledException && !interrupted.IsCancellationRequested)
         {
-            return failure is OperationCanceledException ? $"no answer within {ConnectTimeout.TotalSeconds} s; check the firewall and that node's --public-host"
+            return failure is OperationCanceledException ? $"no reply within {ConnectTimeout.TotalSeconds} s; check the firewall and that node's --public-host"
                 : $"{failure.Message.TrimEnd('.')}; check that it runs, and that its --server-bind-host and --public-host can be reached from here";
         }
         if (_certificate is null && !mayUseTls) return null;

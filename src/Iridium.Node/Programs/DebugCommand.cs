@@ -144,16 +144,16 @@ public sealed class DebugCommand(
             RunResult result = _machine.State;
             for (; count > 0 && !interrupted.IsCancellationRequested && !result.Ended; count--)
             {
-                if (!Answer(interrupted)) return;
+                if (!Reply(interrupted)) return;
                 result = _debugger.Step(_machine, _effects);
             }
-            Answer(interrupted);
+            Reply(interrupted);
         });
     }
 
     private void Continue() => Drive(interrupted =>
     {
-        while (!interrupted.IsCancellationRequested && Answer(interrupted))
+        while (!interrupted.IsCancellationRequested && Reply(interrupted))
         {
             RunResult result = _debugger.Run(_machine, _machine.Limits.SliceFuel, _effects);
             _host.Perform(_effects);
@@ -163,7 +163,7 @@ public sealed class DebugCommand(
 
     /// <summary>Completes the program's pending host request, if it has one.</summary>
     /// <returns>Whether the request completed without being interrupted.</returns>
-    private bool Answer(CancellationToken interrupted)
+    private bool Reply(CancellationToken interrupted)
     {
         if (_machine.PendingRequest is not { } request) return true;
         _host.Perform(_effects);

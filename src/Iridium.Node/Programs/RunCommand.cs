@@ -129,7 +129,7 @@ public sealed class RunCommand(
         _ => ExitCode.Stopped,
     };
 
-    /// <summary>The program goes on in the interpreter while its hot code is compiled on another thread.</summary>
+    /// <summary>The program continues in the interpreter while its hot code is compiled on another thread.</summary>
     internal static IEngine EngineFor(VmOptions options) => options.Jit ? new JitEngine(compile => Task.Run(compile)) : Interpreter.Instance;
 
     private RunResult Finish(Machine machine, IEngine engine, ConsoleHost host, CancellationToken interrupted)

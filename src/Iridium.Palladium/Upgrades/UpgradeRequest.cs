@@ -9,7 +9,7 @@ namespace Iridium.Palladium.Upgrades;
 /// image contains the old version's source, and its state records the migrations that it has run and the variables that were set aside.
 /// </param>
 /// <param name="Version">The new version as it was compiled. What depends only on the two images is cached with this object, so reuse it.</param>
-/// <param name="Host">Answers the requests of top-level code and migrations.</param>
+/// <param name="Host">Replies to the requests of top-level code and migrations.</param>
 internal sealed record UpgradeRequest(Machine Machine, VerifiedImage Version, IUpgradeHost Host)
 {
     /// <summary>The module whose functions are called, as in <see cref="Exchange.ProgramCalls.StartAt"/>; empty for the first.</summary>

@@ -1,4 +1,4 @@
-"""What went wrong most often, from lines of a log on standard input, or from a few of its own."""
+"""Counts the most frequent errors in a log on standard input, or in a built-in example."""
 import re
 import sys
 from collections import Counter

@@ -1,4 +1,4 @@
-"""Who is on call: the next free day for everybody, without weekends and holidays."""
+"""An on-call schedule that gives each person the next working day, skipping weekends and holidays."""
 from datetime import date, timedelta
 
 HOLIDAYS = {date(2024, 12, 25), date(2024, 12, 26), date(2025, 1, 1)}

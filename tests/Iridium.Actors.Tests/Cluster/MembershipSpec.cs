@@ -9,7 +9,7 @@ namespace Iridium.Actors.Tests;
 public sealed class MembershipSpec
 {
     [Fact]
-    public async Task Members_learn_each_others_profiles_although_messages_are_lost()
+    public async Task Members_exchange_their_profiles_although_messages_are_lost()
     {
         await using MemberNode one = new("one"), two = new("two");
         await MemberNode.FormAsync(one, two);

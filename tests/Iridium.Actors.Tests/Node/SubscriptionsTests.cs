@@ -17,7 +17,7 @@ public sealed class SubscriptionsTests
     public SubscriptionsTests() => _subscriptions.Started(1);
 
     [Fact]
-    public void A_poll_without_news_is_parked_and_answered_once()
+    public void A_poll_without_news_is_parked_and_gets_one_reply()
     {
         Assert.IsType<Accepted>(_subscriptions.Poll(Requester, Cursor));
         Assert.Empty(_subscriptions.TakeResponses());

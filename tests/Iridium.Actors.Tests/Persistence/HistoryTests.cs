@@ -9,12 +9,12 @@ public sealed class HistoryTests : StoreTest
     [InlineData("DELETE FROM iridium_journal WHERE sequence = 2", "entry 2 is missing")]
     [InlineData("DELETE FROM iridium_journal WHERE sequence = 3", "entry 3 is missing")]
     [InlineData("UPDATE iridium_journal SET data = @bytes WHERE sequence = 2", "entry 2 is corrupt")]
-    public async Task Gaps_and_corruption_stop_recovery(string damage, string message)
+    public async Task Gaps_and_corruption_stop_recovery(string corruption, string message)
     {
         ProgramRecord program = await CreateAsync("p");
         await CommitAsync(Append(program, 2));
         await CommitAsync(Append(program, 3) with { State = Passivated });
-        Database.Execute(damage, Bytes(130, 3));
+        Database.Execute(corruption, Bytes(130, 3));
         Assert.Contains(message, (await Assert.ThrowsAsync<InvalidDataException>(() => Store.LoadAsync(program.Instance))).Message);
         await Assert.ThrowsAsync<InvalidDataException>(() => Store.LoadHistoryAsync(program.Instance));
     }

@@ -8,17 +8,17 @@ public sealed class CooperationTests : IDisposable
     private const string Peer = """
         import time
         from iridium import instance, send
-        heard = []
+        received = []
         def ping(): return "pong"
-        def hear(item): heard.append(item)
-        def show(): return heard
+        def receive(item): received.append(item)
+        def show(): return received
         def cross(other):
             time.sleep(1)
             try: return instance("peer", other).ping()
             except TimeoutError as error: return str(error)
         def relay(*keys): return instance("peer", keys[0]).relay(*keys[1:])
         def flood(other, count):
-            for item in range(count): send(instance("peer", other).hear, item)
+            for item in range(count): send(instance("peer", other).receive, item)
             return len(instance("peer", other).show())
         """;
 
@@ -41,7 +41,7 @@ public sealed class CooperationTests : IDisposable
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
         await node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 1 });
-        IProgramHandle sender = await node.DeployAsync("peer", $"{Peer}\ndef post(name): send(instance(name, 'b').hear, 7)");
+        IProgramHandle sender = await node.DeployAsync("peer", $"{Peer}\ndef post(name): send(instance(name, 'b').receive, 7)");
 
         await sender.Call("post", "peer");
         Assert.Equal(1, (await sender.DescribeAsync()).Pending);
@@ -110,7 +110,7 @@ public sealed class CooperationTests : IDisposable
     public async Task A_watch_fires_once_although_both_programs_are_passivated(bool deletes)
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Node.PassivateAfter = TimeSpan.FromMilliseconds(1));
-        await node.DeployAsync("peer", $"{Peer}\nfrom iridium import watch\ndef observe(other): watch(instance('peer', other), hear, other)");
+        await node.DeployAsync("peer", $"{Peer}\nfrom iridium import watch\ndef observe(other): watch(instance('peer', other), receive, other)");
         (IProgramHandle watcher, IProgramHandle watched) = (node.Client.GetProgram("peer", "a"), node.Client.GetProgram("peer", "b"));
         await watched.StartAsync();
         await watcher.Call("observe", "b");

@@ -185,13 +185,13 @@ public sealed class DurabilityTests : IDisposable
 
     /// <summary>Case 25.</summary>
     [Theory, InlineData("UPDATE iridium_journal SET data = @bytes WHERE sequence = 2"), InlineData("DELETE FROM iridium_journal WHERE sequence = 2")]
-    public async Task A_program_that_cannot_be_recovered_is_faulted_and_can_be_described_and_deleted(string damage)
+    public async Task A_program_that_cannot_be_recovered_is_faulted_and_can_be_described_and_deleted(string corruption)
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Node.PassivateAfter = TimeSpan.FromMilliseconds(200));
         IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
         for (int count = 0; count < 3; count++) await counter.Call("add", 1);
         await TestNode.Until(counter, described => described.Status == ProgramStatus.Passivated);
-        _store.Execute(damage, [1, 2, 3, 4, 5, 6, 7, 8]);
+        _store.Execute(corruption, [1, 2, 3, 4, 5, 6, 7, 8]);
         long entries = _store.Count("iridium_journal");
 
         await Assert.ThrowsAsync<ProgramFaultedException>(() => counter.Call("add", 1));

@@ -170,7 +170,7 @@ public sealed class MultiNodeSpec : IAsyncLifetime
         List<ProgramDescription> healthy = await nodes[0].Client.ListProgramsAsync().Where(program => program.Node == "a").ToListAsync();
         foreach (ProgramDescription program in healthy.Skip(1)) await nodes[0].Client.GetProgram(program.Id).DeleteAsync();
 
-        // Its actors stop answering, while the cluster keeps it as a member.
+        // Its actors stop replying, while the cluster keeps it as a member.
         nodes[1].System.Stop(await nodes[1].System.ActorSelection("/user/iridium/node").ResolveOne(TestNode.Patience));
 
         Assert.True(healthy.Count > 1);

@@ -214,17 +214,17 @@ public sealed class UpgradeTests : IDisposable
             import worker
             from iridium import end, migration, send, start, watch
             child = start(worker, name="worker")
-            heard = []
+            received = []
             def add(number): return child.add(number)
-            def hear(what): heard.append(what)
+            def receive(what): received.append(what)
             def stop(): end(child)
-            def show(): return sorted(heard)
+            def show(): return sorted(received)
             """;
         await using TestNode node = await TestNode.StartAsync(_store.Location, time: _time);
         await DeployAsync(node, Parent, null, ("worker", Counter(1)));
         await Instance(node, "a").Call("add", 5);
 
-        await DeployAsync(node, $"{Parent}\n@migration\ndef listen(old):\n    send(hear, 'timer', after=60)\n    watch(child, hear, 'ended')", null, ("worker", Counter(2)));
+        await DeployAsync(node, $"{Parent}\n@migration\ndef listen(old):\n    send(receive, 'timer', after=60)\n    watch(child, receive, 'ended')", null, ("worker", Counter(2)));
 
         Assert.Equal(7, await Instance(node, "a").Call<int>("add", 1));
         Assert.Equal(9, await Instance(node, "b").Call<int>("add", 1));

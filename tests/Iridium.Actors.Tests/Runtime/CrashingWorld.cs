@@ -61,7 +61,7 @@ internal sealed class CrashingWorld(int seed, CrashingWorld.Faults faults)
 
     public int Steps { get; private set; }
 
-    /// <summary>Whether repeating the unanswered requests could now have another outcome.</summary>
+    /// <summary>Whether repeating the pending requests could now have another outcome.</summary>
     public bool HasChanged { get; set; }
 
     /// <summary>
@@ -140,8 +140,8 @@ internal sealed class CrashingWorld(int seed, CrashingWorld.Faults faults)
             else break;
         }
         if (until is not null) return;
-        Assert.All(Senders, sender => Assert.Empty(sender.Unanswered));
-        foreach (SimulatedProgram program in _programs.Values) program.CheckAtRest();
+        Assert.All(Senders, sender => Assert.Empty(sender.Pending));
+        foreach (SimulatedProgram program in _programs.Values) program.CheckIdle();
     }
 
     private IEnumerable<SimulatedSender> Senders => _clients.Concat(_programs.Values.Select(program => program.Sender));

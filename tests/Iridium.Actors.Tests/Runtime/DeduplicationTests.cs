@@ -3,7 +3,7 @@ using Iridium.Actors.Runtime;
 
 namespace Iridium.Actors.Tests.Runtime;
 
-/// <summary>What a program remembers of its senders across a snapshot. A call whose sender is forgotten runs again when it is repeated.</summary>
+/// <summary>What a program remembers of its senders across a snapshot. A call whose sender was dropped runs again when it is repeated.</summary>
 public sealed class DeduplicationTests
 {
     private const long Day = TimeSpan.MillisecondsPerDay;

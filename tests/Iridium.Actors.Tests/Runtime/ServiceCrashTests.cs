@@ -247,7 +247,7 @@ public class ServiceCrashTests
         var large = new Invoke("add", new byte[8 << 20], CallMode.OneWay) { DelayMilliseconds = long.MaxValue };
         Exchange[] calls = [client.Submit("ledger", large), client.Submit("ledger", large), client.Submit("ledger", large), client.Call("ledger", "add", "a")];
 
-        world.Run(until: () => !client.Unanswered.Any());
+        world.Run(until: () => !client.Pending.Any());
 
         Assert.Equal("Accepted|Accepted|Rejected|1", string.Join<Exchange>("|", calls));
     }

@@ -129,7 +129,7 @@ internal sealed class SimulatedProgram
         Runtime!.Handle(requester, _world.Now, Runtime.KeyToLookUp(requester.Request) is { } key ? Store.FindResult(key) : null));
 
     /// <summary>Checks that nothing is held back, and that the store alone leads to the same machine.</summary>
-    public void CheckAtRest()
+    public void CheckIdle()
     {
         Assert.True(Runtime is { IsSettled: true, IsIdle: true });
         IExecutionState live = Runtime.Execution;

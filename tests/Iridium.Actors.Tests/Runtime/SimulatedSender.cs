@@ -38,7 +38,7 @@ internal sealed class SimulatedSender(CrashingWorld world, long id, Action<long,
         public override string ToString() => Response is null ? $"{Body} to {program} has no response" : TextOf(Response);
     }
 
-    public IEnumerable<Exchange> Unanswered => _exchanges.Where(exchange => exchange.Response is null);
+    public IEnumerable<Exchange> Pending => _exchanges.Where(exchange => exchange.Response is null);
 
     public static Invoke Invocation(string function, params object?[] arguments) =>
         new(function, ProgramCalls.Arguments(ValueReader.For(Naming.Default), arguments), CallMode.Call);
@@ -56,22 +56,22 @@ internal sealed class SimulatedSender(CrashingWorld world, long id, Action<long,
 
     public void Retransmit()
     {
-        foreach (Exchange exchange in Unanswered) Transmit(exchange);
+        foreach (Exchange exchange in Pending) Transmit(exchange);
     }
 
     public void TimeOutAnyCall()
     {
-        if (Unanswered.ToArray() is { Length: > 0 } waiting) Detach(waiting[world.Random.Next(waiting.Length)].Number);
+        if (Pending.ToArray() is { Length: > 0 } waiting) Detach(waiting[world.Random.Next(waiting.Length)].Number);
     }
 
     /// <summary>Stops waiting for a call, whose result is then retained.</summary>
     public void Detach(long number)
     {
-        if (Unanswered.FirstOrDefault(one => one.Number == number) is { Body: Invoke { Mode: CallMode.Call, IdempotencyKey: null } call } exchange)
+        if (Pending.FirstOrDefault(one => one.Number == number) is { Body: Invoke { Mode: CallMode.Call, IdempotencyKey: null } call } exchange)
             Restart(exchange, call with { Mode = CallMode.Send, Arguments = exchange.IsAccepted ? [] : call.Arguments });
     }
 
-    /// <summary>Forgets everything, because the activation that sent it is gone.</summary>
+    /// <summary>Drops everything, because the activation that sent it is gone.</summary>
     public void Discard() => _exchanges.ForEach(exchange => exchange.Response ??= new Done());
 
     public void Receive(Request request, IResponse response)

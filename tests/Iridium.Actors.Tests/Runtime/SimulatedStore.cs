@@ -41,7 +41,7 @@ internal sealed class SimulatedStore
 
     public CallResult? FindResult(CallKey key) => _results.GetValueOrDefault(key);
 
-    /// <summary>Forgets all results, as the store does after their retention.</summary>
+    /// <summary>Deletes all results, as the store does after their retention.</summary>
     public void ExpireResults() => _results.Clear();
 
     /// <summary>Restores the program from its latest snapshot.</summary>

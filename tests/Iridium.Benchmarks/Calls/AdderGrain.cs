@@ -7,7 +7,7 @@ public interface IAdderGrain : IGrainWithIntegerKey
     Task<long> Add(long number);
 }
 
-/// <summary>The counter as Orleans has it.</summary>
+/// <summary>The counter as an Orleans grain.</summary>
 public sealed class AdderGrain : Grain, IAdderGrain
 {
     private long _total;

@@ -11,8 +11,7 @@ using Orleans.Hosting;
 
 namespace Iridium.Benchmarks.Calls;
 
-/// <summary>What it costs to call a function of a program: as an actor beside an actor in C# and a grain of Orleans, and as a rule
-/// without actors beside JavaScript in Jint.</summary>
+/// <summary>The cost of calling a program's function, compared with a C# actor and an Orleans grain.</summary>
 internal sealed class CallsBenchmark : IBenchmark
 {
     private const int Sequential = 20_000;
@@ -97,7 +96,7 @@ internal sealed class CallsBenchmark : IBenchmark
         IProgramHandle[] programs = [.. numbers.Select(number => node.Start("counter", $"{number}"))];
         IActorRef[] actors = [.. numbers.Select(_ => node.System.ActorOf(Props.Create(() => new Adder())))];
         IAdderGrain[] grains = [.. numbers.Select(number => silo.Services.GetRequiredService<IGrainFactory>().GetGrain<IAdderGrain>(number))];
-        // Programs have threads of their own: this shows what the way there and back costs.
+        // Programs run on their own threads. This shows the cost of the thread switches.
         IActorRef beside = node.System.ActorOf(Props.Create(() => new Adder()).WithDispatcher("iridium.vm-dispatcher"));
         List<Figure> figures =
         [
@@ -171,7 +170,7 @@ internal sealed class CallsBenchmark : IBenchmark
         return Stopwatch.GetElapsedTime(start).TotalMicroseconds / (all.Length * CallsEach);
     }
 
-    /// <summary>The same in C#.</summary>
+    /// <summary>The counter as a C# actor.</summary>
     private sealed class Adder : ReceiveActor
     {
         private long _total;

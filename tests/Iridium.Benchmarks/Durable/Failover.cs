@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace Iridium.Benchmarks.Durable;
 
-/// <summary>A cluster of three processes, with a durable program at the third that prints all the time.</summary>
+/// <summary>A cluster of three processes, with a durable program on the third that prints continuously.</summary>
 internal sealed class Failover : IDisposable
 {
     private readonly BenchmarkStore _store = new();

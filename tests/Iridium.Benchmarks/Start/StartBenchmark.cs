@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Iridium.Benchmarks.Start;
 
-/// <summary>How long people wait for the program <c>iridium</c>, as <c>scripts/iridium</c> starts it.</summary>
+/// <summary>The start times of the <c>iridium</c> tool, as <c>scripts/iridium</c> runs it.</summary>
 internal sealed class StartBenchmark : IBenchmark
 {
     private const string Welcome = "Welcome to Iridium!";
@@ -22,14 +22,14 @@ internal sealed class StartBenchmark : IBenchmark
 
     public string Verb => "start";
 
-    public string Summary => "from a command to its first answer: a script, the prompt, a cluster of three";
+    public string Summary => "from a command to its first output: a script, the prompt, a cluster of three";
 
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
         string root = Root();
         string iridium = Path.Combine(root, "scripts", "iridium");
         string[] node = ["--server-bind-port=0", "--http-port=0", "--bind-port=0"];
-        // Builds it, if need be.
+        // The first run builds the tool if necessary.
         SecondsUntil(iridium, ["--version"], "");
         string script = Path.Combine(Path.GetTempPath(), $"iridium-{Guid.NewGuid():N}.py");
         try
@@ -57,7 +57,7 @@ internal sealed class StartBenchmark : IBenchmark
         }
     }
 
-    /// <summary>Until each text has come in some line of the output. The process is told to end by the end of its input.</summary>
+    /// <summary>Measures until each string has appeared in the output. Closing the input ends the process.</summary>
     private static double SecondsUntil(string program, string[] words, params string[] texts)
     {
         long began = Stopwatch.GetTimestamp();

@@ -3,16 +3,16 @@ using System.Globalization;
 
 namespace Iridium.Benchmarks.Vm;
 
-/// <summary>Something that does a workload outside, and prints its result and how long it took.</summary>
-/// <param name="Name">As the figures call it.</param>
-/// <param name="Programs">What must be installed, one of these: the first that is there runs.</param>
-/// <param name="Probe">An argument with which it ends at once, well.</param>
-/// <param name="Prepare">Gets the program and a folder for files, and says what to run; null if it has no such workload.</param>
+/// <summary>An external tool that runs a workload, and prints its result and time.</summary>
+/// <param name="Name">Its name in the figures.</param>
+/// <param name="Programs">Alternative executables; the first that is installed is used.</param>
+/// <param name="Probe">An argument that makes it exit at once with code 0.</param>
+/// <param name="Prepare">Takes the executable and a folder for files, and returns what to run; null if the tool lacks the workload.</param>
 internal sealed record Tool<TWork>(
     string Name, string[] Programs, string Probe,
     Func<string, TWork, string, (string Program, string Arguments)?> Prepare);
 
-/// <summary>What the machine's own workloads are compared with.</summary>
+/// <summary>The baselines of the VM's workloads.</summary>
 internal static class Tools
 {
     public static readonly Tool<Workload> Gcc = new("gcc -O2", ["gcc"], "--version", PrepareC);
@@ -82,15 +82,14 @@ internal static class Tools
             const used = process.cpuUsage(before);
             console.log(result + ' ' + (used.user + used.system) * 1000);
             """);
-        // Straight to the optimizing compiler: a loop that the first compiler has begun never changes to its code.
+        // Skips the baseline compiler, because a running loop never switches to optimized code.
         return (node, $"--no-liftoff {script} {module}");
     }
 }
 
 /// <summary>
-/// The same work in other languages, where they are installed: each runs it twice, times the second run by the
-/// processor's time without its start, and must come to our result. What is missing is left out, with a line that
-/// says so.
+/// Runs the same workloads in other languages. Each runs twice, reports the CPU time of the second run, and must produce Iridium's result. A tool
+/// that is not installed is reported as skipped.
 /// </summary>
 internal sealed class Baselines : IDisposable
 {
@@ -99,9 +98,9 @@ internal sealed class Baselines : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    /// <param name="expected">The result that each must come to.</param>
-    /// <param name="units">Nanoseconds are divided by this, such as instructions of ours.</param>
-    /// <returns>The tools that are here.</returns>
+    /// <param name="expected">The result that each must produce.</param>
+    /// <param name="units">The divisor for nanoseconds, such as the number of Iridium's instructions.</param>
+    /// <returns>The tools that are installed.</returns>
     public (string Name, Func<double> Measure)[] For<TWork>(
         TWork workload, double expected, double units, params IEnumerable<Tool<TWork>> tools) =>
     [
@@ -113,7 +112,7 @@ internal sealed class Baselines : IDisposable
            select (tool.Name, (Func<double>)(() => Measure(command.Value, expected) / units)),
     ];
 
-    /// <exception cref="InvalidOperationException">It ended badly.</exception>
+    /// <exception cref="InvalidOperationException">The process failed.</exception>
     internal static string Execute(string program, string arguments)
     {
         using Process process = Process.Start(

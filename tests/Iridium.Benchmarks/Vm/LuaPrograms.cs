@@ -1,8 +1,8 @@
 namespace Iridium.Benchmarks.Vm;
 
 /// <summary>
-/// The five workloads in Lua. Integers of Lua 5.4 have 64 bits and numbers of LuaJIT are doubles with operations on
-/// 32 bits beside them, so each narrows only where the result would be another one.
+/// The five workloads in Lua. Lua 5.4 has 64-bit integers, and LuaJIT has doubles with 32-bit operations, so each narrows a value only where the
+/// result would differ.
 /// </summary>
 internal static class LuaPrograms
 {

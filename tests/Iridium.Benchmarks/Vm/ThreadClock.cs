@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace Iridium.Benchmarks.Vm;
 
-/// <summary>Processor time of this thread where the system tells it, else the time that passed.</summary>
+/// <summary>This thread's CPU time where the system provides it, and otherwise the elapsed time.</summary>
 internal static partial class ThreadClock
 {
     private const int ThreadProcessorTime = 3;

@@ -6,15 +6,10 @@ using Iridium.Vm.Jit;
 
 namespace Iridium.Benchmarks.Vm;
 
-/// <summary>
-/// The machine: compiled and interpreted, beside the same work in other languages; and what a machine costs that does
-/// nothing.
-/// </summary>
+/// <summary>The interpreter and the JIT, compared with the same workloads in other languages; and the memory of an idle machine.</summary>
 /// <remarks>
-/// Everybody's time is processor time of the second run of the work in a process: the first one is the warm-up, with
-/// compiling, page faults and cold caches. Within a round all contenders of a figure run one after the other, and a
-/// ratio is the median of the rounds' ratios (<see cref="Duel"/>). So a neighbour who takes the processor away costs
-/// nobody anything, and one who slows it down costs all the same. What is left is printed as the spread.
+/// Each time is the CPU time of a process's second run, because the first includes compilation, page faults and cold caches. <see cref="Duel"/>
+/// describes the rounds and ratios.
 /// </remarks>
 internal sealed class VmBenchmark : IBenchmark
 {
@@ -111,7 +106,7 @@ internal sealed class VmBenchmark : IBenchmark
         }
     }
 
-    /// <summary>A thousand machines that have run up to a question, measured as the collector sees them.</summary>
+    /// <summary>The managed memory of a thousand machines that wait for the host.</summary>
     private static double BytesOfWaitingMachine()
     {
         const int Count = 1000;
@@ -148,7 +143,7 @@ internal sealed class VmBenchmark : IBenchmark
             : throw new InvalidOperationException(result.ToText());
     }
 
-    /// <returns>Nanoseconds of processor time, as C counts its own.</returns>
+    /// <returns>Nanoseconds of CPU time, as the C baseline measures it.</returns>
     private static double Time(IEngine engine, VerifiedImage image, long slice)
     {
         double start = ThreadClock.Now();

@@ -2,11 +2,11 @@ using System.Globalization;
 
 namespace Iridium.Benchmarks.Vm;
 
-/// <summary>A function of WebAssembly.</summary>
-/// <param name="Type">0: gives an f64. 1: takes an i32 and gives one.</param>
-/// <param name="Integers">Its locals of i32, which come first.</param>
-/// <param name="Floats">Its locals of f64.</param>
-/// <param name="Body">Instructions in the order of the stack, with blanks between; <c>if:i32</c> gives one.</param>
+/// <summary>A WebAssembly function.</summary>
+/// <param name="Type">0 returns an f64; 1 takes and returns an i32.</param>
+/// <param name="Integers">The number of i32 locals, which come first.</param>
+/// <param name="Floats">The number of f64 locals.</param>
+/// <param name="Body">Instructions in stack order, separated by spaces. <c>if:i32</c> yields a value.</param>
 internal sealed record WasmFunction(int Type, int Integers, int Floats, string Body);
 
 /// <summary>Writes the few parts of a WebAssembly 1.0 module that the workloads need.</summary>
@@ -60,8 +60,7 @@ internal static class WasmModule
         return [.. Number(body.Count), .. body];
     }
 
-    /// <summary>Seven bits a byte, the lowest first. With the sign's bit free, it is the same number signed and
-    /// unsigned; all of ours are positive.</summary>
+    /// <summary>LEB128. All values are positive and leave the sign bit clear, so the signed and unsigned encodings agree.</summary>
     private static List<byte> Number(int value)
     {
         var bytes = new List<byte>();

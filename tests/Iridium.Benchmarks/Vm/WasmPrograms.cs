@@ -14,7 +14,7 @@ internal static class WasmPrograms
                 get 0 to_f64
                 """),
         ],
-        // Locals as the letters in C: a b c d e f g i.
+        // The locals are named as in the C version: a b c d e f g i.
         ["arithmetic"] =
         [
             new(0, 8, 0, """

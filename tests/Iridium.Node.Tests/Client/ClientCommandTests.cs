@@ -155,7 +155,7 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
     {
         using var unused = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         unused.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        Assert.Contains("no node answered", (await node.RunAsync("ps", "--server", $"{unused.LocalEndPoint}")).Failed(ExitCode.NotReached));
+        Assert.Contains("no node replied", (await node.RunAsync("ps", "--server", $"{unused.LocalEndPoint}")).Failed(ExitCode.NotReached));
         Assert.Contains("MapIridiumApi", (await node.RunAsync("ps", "--server", $"http://{node.Address}/other")).Failed(ExitCode.NotReached));
     }
 

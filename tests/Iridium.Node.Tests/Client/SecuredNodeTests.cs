@@ -25,14 +25,14 @@ public sealed class SecuredNodeTests : IAsyncLifetime
     public Task DisposeAsync() => _node.DisposeAsync();
 
     [Fact]
-    public void Unsafe_settings_are_refused()
+    public void Unsafe_settings_are_rejected()
     {
-        static string Refusal(NodeSettings settings) => Assert.Throws<UserErrorException>(() => new HttpSecurity(settings)).Message;
-        Assert.Contains("needs HTTPS", Refusal(new() { Http = Everywhere }));
-        Assert.Contains("only on loopback", Refusal(new() { RemoteAccess = true, RemoteShell = Everywhere, Insecure = true }));
-        Assert.Contains("an audience", Refusal(new() { JwtAuthority = "https://login.example" }));
-        Assert.Contains("not an HTTPS URL", Refusal(new() { JwtAuthority = "http://login.example", JwtAudience = "iridium" }));
-        Assert.Contains("cannot be loaded", Refusal(new() { HttpCertificate = _node.Folder.File("empty.pem", "") }));
+        static string Rejection(NodeSettings settings) => Assert.Throws<UserErrorException>(() => new HttpSecurity(settings)).Message;
+        Assert.Contains("needs HTTPS", Rejection(new() { Http = Everywhere }));
+        Assert.Contains("only on loopback", Rejection(new() { RemoteAccess = true, RemoteShell = Everywhere, Insecure = true }));
+        Assert.Contains("an audience", Rejection(new() { JwtAuthority = "https://login.example" }));
+        Assert.Contains("not an HTTPS URL", Rejection(new() { JwtAuthority = "http://login.example", JwtAudience = "iridium" }));
+        Assert.Contains("cannot be loaded", Rejection(new() { HttpCertificate = _node.Folder.File("empty.pem", "") }));
         Assert.False(new HttpSecurity(new() { Insecure = true }).IsOpenToNetwork);
     }
 

@@ -33,7 +33,7 @@ public sealed class RemoteShellTests : IAsyncLifetime
 
     public Task DisposeAsync() => _server.DisposeAsync().AsTask().WaitAsync(Timeout);
 
-    /// <summary>A session that answers every line with <c>got …</c>, and says farewell.</summary>
+    /// <summary>A session that replies to every line with <c>got …</c>, and says farewell.</summary>
     private Action<ShellEffect> Open(IScreen screen)
     {
         _last = screen;
@@ -78,7 +78,7 @@ public sealed class RemoteShellTests : IAsyncLifetime
 
         public void EndSending() => _tcp.Client.Shutdown(SocketShutdown.Send);
 
-        /// <summary>Reads until the text has come, and returns everything up to it.</summary>
+        /// <summary>Reads until the text has arrived, and returns everything up to it.</summary>
         public async Task<string> Until(string text)
         {
             byte[] buffer = new byte[1024];
@@ -107,7 +107,7 @@ public sealed class RemoteShellTests : IAsyncLifetime
             }
             catch (IOException)
             {
-                // Closed with bytes unread: a reset.
+                // Closing with unread bytes causes a reset.
             }
             return _received.ToString();
         }
@@ -116,7 +116,7 @@ public sealed class RemoteShellTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_session_over_tcp_reads_lines_and_answers()
+    public async Task A_session_over_tcp_reads_lines_and_replies()
     {
         using Client client = await Client.Connect(_port);
         Assert.Equal("Welcome\r\n>>> ", await client.Until(">>> "));
@@ -185,13 +185,13 @@ public sealed class RemoteShellTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_browser_is_not_taken_for_a_person()
+    public async Task A_browsers_request_is_not_treated_as_shell_input()
     {
         using Client client = await Client.Connect(_port);
         await client.Until(">>> ");
         await client.Send("POST / HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n!kill 1\r\n");
-        string answer = await client.UntilClosed();
-        Assert.Contains("This is not a web server.", answer);
-        Assert.DoesNotContain("got", answer);
+        string reply = await client.UntilClosed();
+        Assert.Contains("This is not a web server.", reply);
+        Assert.DoesNotContain("got", reply);
     }
 }

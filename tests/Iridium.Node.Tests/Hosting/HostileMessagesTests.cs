@@ -9,8 +9,10 @@ using Iridium.Node.Tests.Shell;
 
 namespace Iridium.Node.Tests.Hosting;
 
-/// <summary>A foreign actor system sends names of types that a node has, but that nobody may have it make. Both are in one
-/// process, so that each object made is seen.</summary>
+/// <summary>
+/// A foreign actor system sends the names of types that a node must not instantiate. Both run in one process, so that the test sees every
+/// instantiation.
+/// </summary>
 public sealed class HostileMessagesTests : IAsyncLifetime
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
@@ -38,7 +40,7 @@ public sealed class HostileMessagesTests : IAsyncLifetime
 
     private static readonly ConcurrentBag<string> Made = [];
 
-    /// <summary>The sender gives it a text; Newtonsoft's serializer does without.</summary>
+    /// <summary>The sender passes a string; Newtonsoft's serializer needs none.</summary>
     private sealed class ByJson
     {
         public ByJson() => Made.Add(nameof(ByJson));
@@ -48,7 +50,7 @@ public sealed class HostileMessagesTests : IAsyncLifetime
         public string? Text { get; set; }
     }
 
-    /// <summary>Hyperion calls no constructor, but asks such a type what it stands for.</summary>
+    /// <summary>Hyperion calls no constructor, but resolves such a surrogate.</summary>
     private sealed class ByHyperion : ISurrogate
     {
         public ISurrogated FromSurrogate(ActorSystem system)
@@ -76,14 +78,14 @@ public sealed class HostileMessagesTests : IAsyncLifetime
         public CountedActor() => Made.Add(nameof(CountedActor));
     }
 
-    /// <summary>Bears the number of the node's own serializer, without its rules.</summary>
+    /// <summary>Has the identifier of the node's own serializer, but not its allow-list.</summary>
     private sealed class LooseSerializer(ExtendedActorSystem system) : HyperionSerializer(system)
     {
         public override int Identifier => 4077;
     }
 
     [Fact]
-    public async Task No_type_that_a_peer_names_is_made_and_the_node_continues()
+    public async Task No_type_that_a_peer_names_is_instantiated_and_the_node_continues()
     {
         Address node = Akka.Cluster.Cluster.Get(_node.System).SelfAddress;
         ActorSelection target = _foreign.ActorSelection(new RootActorPath(node) / "user");
@@ -94,7 +96,7 @@ public sealed class HostileMessagesTests : IAsyncLifetime
         target.Tell(new Status.Failure(new CountedException("an exception")));
         _foreign.ActorOf(Props.Create<CountedActor>().WithDeploy(new Deploy(new RemoteScope(node))), "deployed");
 
-        // What comes after them is answered, so they have been looked at.
+        // A later message gets a reply, so these have been processed.
         await target.ResolveOne(Timeout);
         Assert.Empty(Made);
     }

@@ -13,7 +13,7 @@ public sealed class NodeIdentityTests : IDisposable
     private NodeIdentity Claim() => NodeIdentity.Claim(_folder.Path, () => $"id-{++_made}");
 
     [Fact]
-    public void An_id_is_made_once_and_found_again()
+    public void An_id_is_created_once_and_reused()
     {
         using (NodeIdentity first = Claim()) Assert.Equal("id-1", first.Id);
         using (NodeIdentity again = Claim()) Assert.Equal("id-1", again.Id);
@@ -53,7 +53,7 @@ public sealed class NodeIdentityTests : IDisposable
     }
 
     [Fact]
-    public void The_default_directory_gives_way_to_the_users_own_and_that_is_reported()
+    public void An_unusable_default_directory_falls_back_to_the_users_own_and_that_is_reported()
     {
         string file = _folder.File("file", "");
         NodeSettings options = new() { DataRoot = Path.Combine(file, "below") };

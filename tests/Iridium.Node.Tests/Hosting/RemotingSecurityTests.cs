@@ -4,7 +4,7 @@ using Iridium.Node.Options;
 
 namespace Iridium.Node.Tests.Hosting;
 
-/// <summary>When a node must not start, for it would be open to others.</summary>
+/// <summary>A node must not start with an endpoint that is open to others.</summary>
 public sealed class RemotingSecurityTests
 {
     private const string Tcp = "akka.remote.dot-netty.tcp";
@@ -18,13 +18,13 @@ public sealed class RemotingSecurityTests
     [InlineData("port = 1")]
     [InlineData("hostname = \"10.0.0.1\", enable-ssl = on, ssl.suppress-validation = on")]
     [InlineData("hostname = \"10.0.0.1\", enable-ssl = on, ssl.require-mutual-authentication = off")]
-    public void An_open_endpoint_that_others_reach_is_rejected(string tcp) =>
+    public void An_insecure_endpoint_that_others_can_reach_is_rejected(string tcp) =>
         Assert.Contains("may not be at", Check($"{Tcp} {{ {tcp} }}")?.What, StringComparison.Ordinal);
 
     [Theory]
     [InlineData("hostname = \"127.0.0.1\"")]
     [InlineData("hostname = \"10.0.0.1\", enable-ssl = on")]
     [InlineData("hostname = \"10.0.0.1\"", "on")]
-    public void A_closed_one_and_one_that_is_wanted_open_may_start(string tcp, string insecure = "off") =>
+    public void A_secure_endpoint_and_an_explicitly_insecure_one_may_start(string tcp, string insecure = "off") =>
         Assert.Null(Check($"{Tcp} {{ {tcp} }}\niridium.node.insecure = {insecure}"));
 }

@@ -98,7 +98,7 @@ public sealed class ConfigFileTests : IDisposable
     [InlineData("akka.actor { mine { type = ForkJoinDispatcher }, deployment { /a { dispatcher = akka.actor.mine } } }")]
     [InlineData("akka.log-dead-letters = 3\nakka.cluster.allow-weakly-up-members = 5s\nakka.cluster.role.shop.min-nr-of-members = 2")]
     [InlineData("akka.remote.dot-netty.tcp.maximum-frame-size = 1 MiB")]
-    public void What_Akka_understands_is_none(string text) => ConfigFile.Open(_folder.File("node.conf", text), _ => null);
+    public void Valid_Akka_settings_are_accepted(string text) => ConfigFile.Open(_folder.File("node.conf", text), _ => null);
 
     [Fact]
     public void A_value_can_come_from_the_environment()
@@ -116,7 +116,7 @@ public sealed class ConfigFileTests : IDisposable
     }
 
     [Fact]
-    public void Files_that_include_one_another_end()
+    public void Files_that_include_one_another_do_not_loop()
     {
         _folder.File("b.conf", "include \"node.conf\"");
         Assert.Contains("form a cycle", ErrorText("include \"b.conf\""));
@@ -138,11 +138,11 @@ public sealed class ConfigFileTests : IDisposable
     }
 
     [Fact]
-    public void The_reference_says_what_options_and_code_assume()
+    public void The_reference_configuration_matches_the_defaults_of_options_and_code()
     {
         var defaults = new Actors.IridiumOptions { Vm = { Threads = 1 } };
         Assert.Equivalent(defaults, RuntimeOptions.From(ReferenceConfig.Iridium));
-        // How many threads there are depends on the machine.
+        // The default number of threads depends on the machine.
         IEnumerable<Setting> ours = SettingTable.All.Where(s => s != SettingTable.Threads);
         foreach (Setting setting in ours.Where(s => s.Key?.StartsWith("iridium.", StringComparison.Ordinal) == true))
             Assert.Equal(setting.Default, ReferenceConfig.Iridium.GetString(setting.Key));

@@ -2,7 +2,7 @@ using Iridium.Node.Options;
 
 namespace Iridium.Node.Tests.Options;
 
-/// <summary>What a text means, and what is wrong with it.</summary>
+/// <summary>Parsing of HOCON, and its errors.</summary>
 public sealed class HoconReaderTests
 {
     private static string Read(string text, params (string Name, string Value)[] environment)
@@ -60,22 +60,22 @@ public sealed class HoconReaderTests
         Assert.Equal(expected, $"{position} {error.Errors[0].What}");
     }
 
-    /// <summary>Whatever is read, the reader ends: with a value, or with an error that has a place in the text.</summary>
+    /// <summary>For any input, the reader returns a value or an error with a valid position.</summary>
     [Fact]
-    public void Garbage_is_an_error_and_nothing_worse()
+    public void Garbage_causes_only_errors()
     {
         var random = new Random(8121);
         const string letters = "ab.=:{}[]\",\n #/$?+\\ ";
         for (int run = 0; run < 20_000; run++)
         {
-            ReadOrRefuse(new([.. Enumerable.Range(0, random.Next(60)).Select(_ => letters[random.Next(letters.Length)])]));
+            ReadOrReject(new([.. Enumerable.Range(0, random.Next(60)).Select(_ => letters[random.Next(letters.Length)])]));
         }
         foreach (string part in new[] { "{", "[", "a{", "a=[", "a.", "a = ${a} ", "a=\"\"\"", "a=1\n" })
-            ReadOrRefuse(string.Concat(Enumerable.Repeat(part, 100_000)));
-        ReadOrRefuse("a0 = x\n" + string.Concat(Enumerable.Range(1, 200).Select(n => $"a{n} = ${{a{n - 1}}}${{a{n - 1}}}\n")));
+            ReadOrReject(string.Concat(Enumerable.Repeat(part, 100_000)));
+        ReadOrReject("a0 = x\n" + string.Concat(Enumerable.Range(1, 200).Select(n => $"a{n} = ${{a{n - 1}}}${{a{n - 1}}}\n")));
     }
 
-    private static void ReadOrRefuse(string text)
+    private static void ReadOrReject(string text)
     {
         try
         {

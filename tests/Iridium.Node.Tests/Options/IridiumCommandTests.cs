@@ -19,7 +19,7 @@ public sealed class IridiumCommandTests
     }
 
     [Fact]
-    public void Without_words_the_defaults_of_the_original_hold()
+    public void Without_arguments_the_defaults_of_the_original_apply()
     {
         Assert.Equal(
             new NodeSettings
@@ -40,7 +40,7 @@ public sealed class IridiumCommandTests
         Assert.Equal("node1", OptionsOf(words).Alias);
 
     [Fact]
-    public void Every_letter_of_the_original_works()
+    public void Every_short_option_of_the_original_works()
     {
         NodeSettings options = OptionsOf("-t 4 -r -p 3000 -P 4000 -H localhost");
         Assert.Equal(4, options.Threads);
@@ -163,7 +163,7 @@ public sealed class IridiumCommandTests
             Assert.IsType<Invocation.Node>(Read("--bind-port 70000")).Settings.Resolve().Errors[0].ToText());
 
     [Fact]
-    public void A_hostile_value_cannot_command_the_terminal()
+    public void A_hostile_value_cannot_control_the_terminal()
     {
         SettingResolver settings = new(s => s == SettingTable.Alias ? "\e[2J" + new string('x', 500) : null, _ => null,
             _ => FileSettings.None);

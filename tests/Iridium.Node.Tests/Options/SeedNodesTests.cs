@@ -15,7 +15,7 @@ public sealed class SeedNodesTests
     [InlineData(2551, true, "[One,Two,Three] timeout 30s")]
     [InlineData(2552, false, "[One,Two] timeout 1s")]
     [InlineData(2552, true, "[One,Two,Three] timeout 1s")]
-    public void The_first_of_them_gives_time_to_those_it_was_with_and_the_others_ask_often(int port, bool hasFormer, string expected) =>
+    public void The_first_seed_node_waits_for_former_members_and_the_others_retry_often(int port, bool hasFormer, string expected) =>
         Assert.Equal(expected, Choose($"akka.cluster.seed-nodes = [\"{One}\", \"{Two}\"]", port, hasFormer));
 
     [Fact]
@@ -23,7 +23,7 @@ public sealed class SeedNodesTests
         "[One,Three]", Choose($"akka.cluster {{ seed-nodes = [\"{One}\"], seed-node-timeout = 3s }}", 2551, hasFormer: true));
 
     [Fact]
-    public void A_node_without_seed_nodes_asks_nobody_by_itself() =>
+    public void A_node_without_seed_nodes_contacts_no_other_node() =>
         Assert.Equal(" timeout 30s", Choose("", 2551, hasFormer: true));
 
     private static string Choose(string file, int port, bool hasFormer)

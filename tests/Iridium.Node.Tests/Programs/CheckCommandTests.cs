@@ -63,7 +63,7 @@ public sealed class CheckCommandTests : IDisposable
     }
 
     [Fact]
-    public void For_scripts_there_is_an_object_an_error()
+    public void Json_output_has_one_object_for_each_error()
     {
         string file = _folder.File("bad.py", "if True\n    pass\n");
         new CheckCommand(_output, _errors, json: true).Run([file]);
@@ -73,7 +73,7 @@ public sealed class CheckCommandTests : IDisposable
     }
 
     [Fact]
-    public void A_file_that_is_not_there_is_an_error_too() =>
+    public void A_missing_file_is_an_error() =>
         Assert.Equal(ExitCode.NotAProgram, new CheckCommand(_output, _errors, json: false).Run(["nowhere.py"]));
 
     [Fact]

@@ -3,7 +3,7 @@ using Iridium.Vm.Assembly;
 
 namespace Iridium.Node.Tests.Programs;
 
-/// <summary>Sources in files include one another, each from where it stands.</summary>
+/// <summary>Includes are resolved relative to the including file.</summary>
 public sealed class IncludedFilesTests : IDisposable
 {
     private const int MaxBytes = 1 << 16;
@@ -54,7 +54,7 @@ public sealed class IncludedFilesTests : IDisposable
     }
 
     [Fact]
-    public async Task What_is_no_text_or_too_long_is_not_included()
+    public async Task A_binary_or_oversized_file_is_not_included()
     {
         string image = Write("image.bin", "");
         File.WriteAllBytes(image, [45, 50, 49, 45, 0, 1]);

@@ -41,7 +41,7 @@ public sealed class RunCommandTests : IDisposable
     }
 
     [Fact]
-    public void A_program_may_include_what_stands_beside_it()
+    public void A_program_can_include_files_beside_it()
     {
         _folder.File("part.iasm", "load $0 #7\n");
         Assert.Equal(ExitCode.Ok, RunText(".data\n.code\n.include 'part.iasm'\nhlt"));
@@ -84,7 +84,7 @@ public sealed class RunCommandTests : IDisposable
     }
 
     [Fact]
-    public void A_file_that_is_no_text_is_rejected_with_its_line()
+    public void A_binary_file_is_rejected_with_its_line()
     {
         string path = _folder.File("latin1.iasm");
         File.WriteAllBytes(path, [.. ".data\n; caf"u8, 0xE9, .. "\n.code\nhlt"u8]);
@@ -96,7 +96,7 @@ public sealed class RunCommandTests : IDisposable
     [InlineData("", "is a folder")]
     [InlineData("nothing.iasm", "There is no file")]
     [InlineData("/dev/zero", "is longer than")]
-    public void What_cannot_be_read_is_reported(string name, string reason)
+    public void An_unreadable_file_is_reported(string name, string reason)
     {
         Assert.Equal(ExitCode.NotAProgram, Run(name.StartsWith('/') ? name : Path.Combine(_folder.Path, name)));
         Assert.Contains(reason, _errors.ToString());
@@ -117,7 +117,7 @@ public sealed class RunCommandTests : IDisposable
     }
 
     [Fact]
-    public void A_program_cannot_command_a_terminal()
+    public void A_program_cannot_control_a_terminal()
     {
         const string Hostile = ".data\na: .asciiz 'x\e[2Jy'\n.code\nprts @a\nhlt";
         RunText(Hostile, isTerminal: true);
@@ -207,7 +207,7 @@ public sealed class RunCommandTests : IDisposable
     }
 
     [Fact]
-    public void A_python_program_imports_what_stands_beside_it()
+    public void A_python_program_imports_modules_beside_it()
     {
         _folder.File("shop.py", "prices = {'tea': 3}\n");
         Assert.Equal(ExitCode.Ok, RunPython("from shop import prices\nprint(prices['tea'])", fuel: null));
@@ -232,7 +232,7 @@ public sealed class RunCommandTests : IDisposable
     }
 
     [Fact]
-    public void A_script_starts_programs_and_ends_when_no_call_is_under_way()
+    public void A_script_starts_programs_and_ends_when_no_call_is_in_flight()
     {
         _folder.File("clock.py", """
             from iridium import send, watch
@@ -276,7 +276,7 @@ public sealed class RunCommandTests : IDisposable
     }
 
     [Fact]
-    public void Fuel_ends_a_program_that_computes_for_ever()
+    public void Fuel_ends_an_endless_program()
     {
         Assert.Equal(ExitCode.Crashed, RunPython("while True: pass", fuel: 100_000));
         Assert.Contains("--fuel", _errors.ToString());

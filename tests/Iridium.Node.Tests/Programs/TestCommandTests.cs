@@ -58,7 +58,7 @@ public sealed class TestCommandTests : IDisposable
     [InlineData("test_bad.py", "def test_a(:\n", "SyntaxError")]
     [InlineData("test_bad.py", "1 / 0\n", "ZeroDivisionError")]
     [InlineData("other.py", "def test_a(): pass\n", "")]
-    public void What_cannot_be_run_is_reported_with_a_code_of_its_own(string name, string source, string reason)
+    public void Tests_that_cannot_run_are_reported_with_their_own_exit_code(string name, string source, string reason)
     {
         _folder.File(name, source);
         Assert.Equal(ExitCode.NotAProgram, Run(_folder.Path));

@@ -4,7 +4,7 @@ using Akka.Actor;
 
 namespace Iridium.Node.Tests.Shell;
 
-/// <summary>Nodes in one process that meet over real sockets, looked at through their sessions.</summary>
+/// <summary>Nodes in one process that connect over real sockets, observed through their sessions.</summary>
 public sealed class ClusterTests
 {
     [Fact]
@@ -41,7 +41,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task A_node_that_leaves_is_missed_by_the_others()
+    public async Task A_node_that_leaves_is_reported_by_the_others()
     {
         await using ShellNode one = ShellNode.InCluster("node1");
         await using ShellNode two = ShellNode.InCluster("node2");
@@ -74,7 +74,7 @@ public sealed class ClusterTests
     {
         await using ShellNode one = ShellNode.InCluster("node1");
         await using ShellNode two = ShellNode.InCluster("node2");
-        // A port that was free a moment ago may be another test's by now; this one is nobody's.
+        // A port that was free a moment ago may belong to another test by now; nothing ever listens on this one.
         int at = await one.Type(
             "!join_cluster 127.0.0.1 1", "Could not connect to cluster!\nNo connection to 127.0.0.1:");
         at = await one.Screen.Shows("(connection refused)", at);
@@ -86,9 +86,9 @@ public sealed class ClusterTests
         await one.Type($"!join_cluster 127.0.0.1 {two.Port}", "This node is already in a cluster.", at);
     }
 
-    /// <summary>Something answers at that port, but it is no node: the join gives up in time.</summary>
+    /// <summary>Something listens on that port, but it is not a node, so the join times out.</summary>
     [Fact]
-    public async Task A_port_where_nobody_speaks_is_given_up()
+    public async Task A_join_to_a_silent_port_times_out()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -111,10 +111,9 @@ public sealed class ClusterTests
         Assert.DoesNotContain("leav", one.Screen.Text, StringComparison.Ordinal);
     }
 
-    /// <summary>Three nodes know one another without having been introduced, and list one another's
-    /// programs.</summary>
+    /// <summary>Three nodes discover one another, and list one another's programs.</summary>
     [Fact]
-    public async Task Three_nodes_are_one_machine()
+    public async Task Three_nodes_list_one_anothers_programs()
     {
         await using ShellNode one = ShellNode.InCluster("node1");
         await using ShellNode two = ShellNode.InCluster("node2");

@@ -39,7 +39,7 @@ public sealed class CommandParserTests
         Config.QuickThrowOnFailure,
         Prop.ForAll(ArbMap.Default.ArbFor<string>(), (string text) =>
         {
-            string line = text ?? ""; // FsCheck gives null too.
+            string line = text ?? ""; // FsCheck also generates null.
             _ = CommandParser.Parse(line);
             _ = CommandParser.Parse("!" + line);
             _ = CommandParser.Parse("!spawn " + line);

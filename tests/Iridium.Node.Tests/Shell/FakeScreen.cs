@@ -4,7 +4,7 @@ using Iridium.Node.Shell;
 
 namespace Iridium.Node.Tests.Shell;
 
-/// <summary>A screen that remembers, and lets a test wait until it shows something.</summary>
+/// <summary>A screen that records its output, and lets a test wait for a string.</summary>
 internal sealed class FakeScreen(bool interactive = true) : IScreen
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(60);
@@ -30,8 +30,7 @@ internal sealed class FakeScreen(bool interactive = true) : IScreen
 
     public void Close(int exitCode) => Show($"[closed {exitCode}]\n");
 
-    /// <summary>Waits until the text behind <paramref name="from"/> contains this, and gives the position behind
-    /// it.</summary>
+    /// <summary>Waits until the output after <paramref name="from"/> contains a string, and returns the position after it.</summary>
     public async Task<int> Shows(string expected, int from = 0)
     {
         using var timeout = new CancellationTokenSource(Bound);

@@ -3,8 +3,7 @@ using Iridium.Node.Shell;
 
 namespace Iridium.Node.Tests.Shell;
 
-/// <summary>Texts that are kept beside the tests. With UPDATE_GOLDEN=1 they are written anew; then read the
-/// difference.</summary>
+/// <summary>Golden files beside the tests. UPDATE_GOLDEN=1 regenerates them; review the diff afterward.</summary>
 internal static class Golden
 {
     public static void Expect(string actual, string name, [CallerFilePath] string caller = "")

@@ -43,8 +43,7 @@ public sealed class ReplActorTests
         await node.Type("!quit", "[closed 0]");
     }
 
-    /// <summary>The lines of a script are carried out one after another, and its end waits for what they
-    /// began.</summary>
+    /// <summary>Piped lines run one after another, and the end of the input waits for the work that they started.</summary>
     [Fact]
     public async Task A_script_is_executed_in_order()
     {
@@ -60,7 +59,7 @@ public sealed class ReplActorTests
     }
 
     [Fact]
-    public async Task A_session_that_is_over_stops()
+    public async Task A_session_stops_when_it_has_ended()
     {
         await using var node = new ShellNode();
         await node.Screen.Shows("[>>> ]");

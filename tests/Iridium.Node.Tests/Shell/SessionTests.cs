@@ -62,7 +62,7 @@ public sealed class SessionTests
     }
 
     [Fact]
-    public void A_loop_without_end_gives_the_prompt_back_and_is_killed()
+    public void An_endless_loop_returns_the_prompt_and_is_killed()
     {
         var transcript = new Transcript { Files = { ["forever.iasm"] = Forever } };
         transcript.Type("!load_file forever.iasm").Fire(SessionTimer.Foreground)

@@ -15,12 +15,12 @@ public sealed class TextSanitizerTests
     [InlineData("line\nbreak\r", "line\\u000Abreak\\u000D")]
     [InlineData("\u202eevil\u2066", "\\u202Eevil\\u2066")]
     [InlineData("\u2028\u2029\ufeff\u200b", "\\u2028\\u2029\\uFEFF\\u200B")]
-    public void What_could_move_a_cursor_is_shown_instead(string text, string expected) =>
+    public void Control_characters_are_shown_escaped(string text, string expected) =>
         Assert.Equal(expected, TextSanitizer.Of(text));
 
     // Attributes cannot carry half a character.
     [Fact]
-    public void Half_characters_are_shown()
+    public void Unpaired_surrogates_are_shown_escaped()
     {
         Assert.Equal("half\\uD800", TextSanitizer.Of("half\ud800"));
         Assert.Equal("\\uDC00half", TextSanitizer.Of("\udc00half"));
@@ -28,7 +28,7 @@ public sealed class TextSanitizerTests
     }
 
     [Fact]
-    public void No_text_brings_a_control_character_to_a_screen() => Check.One(
+    public void No_string_brings_a_control_character_to_a_screen() => Check.One(
         Config.QuickThrowOnFailure.WithMaxTest(10_000),
         Prop.ForAll(ArbMap.Default.ArbFor<char[]>(), (char[] characters) =>
         {

@@ -31,16 +31,16 @@ public sealed class KeyReaderTests
         Read(new KeyReader(), [_escape, .. "[200~a\r\r\tb\r\rc\r\r".Select(KeyOf), _escape, .. "[201~".Select(KeyOf)]));
 
     [Fact]
-    public void The_mark_may_come_as_one_key_with_alt()
+    public void The_paste_marker_can_arrive_as_one_key_with_alt()
     {
         var bracket = new ConsoleKeyInfo('[', ConsoleKey.None, shift: false, alt: true, control: false);
         Assert.Equal("PastedTab", Read(new KeyReader(), [bracket, .. "200~\t".Select(KeyOf)]));
     }
 
     [Fact]
-    public void What_only_begins_like_a_mark_is_typed() =>
+    public void A_partial_paste_marker_is_typed_as_text() =>
         Assert.Equal("Ignored [ 2 x", Read(new KeyReader(), [_escape, .. "[2x".Select(KeyOf)]));
 
     [Fact]
-    public void Halves_of_a_character_are_joined() => Assert.Equal("😀", Read(new KeyReader(), "😀".Select(KeyOf)));
+    public void Surrogate_pairs_are_joined() => Assert.Equal("😀", Read(new KeyReader(), "😀".Select(KeyOf)));
 }

@@ -25,7 +25,7 @@ public sealed class LineEditorTests
         return (state, events);
     }
 
-    /// <summary>Names of keys in angle brackets, everything else typed: <c>ab&lt;Left&gt;c</c>.</summary>
+    /// <summary>Key names are in angle brackets, and everything else is typed: <c>ab&lt;Left&gt;c</c>.</summary>
     private static IEnumerable<Keystroke> Keys(string script)
     {
         for (int at = 0; at < script.Length;)
@@ -98,7 +98,7 @@ public sealed class LineEditorTests
             Press(LineState.Empty, Keys("a<Enter>a<Enter>   <Enter><Enter>b<Enter>a<Enter>")).State.History.ToArray());
 
     [Fact]
-    public void The_history_forgets_its_oldest_lines()
+    public void The_history_drops_its_oldest_lines()
     {
         LineState state = LineState.Empty;
         for (int n = 0; n < LineEditor.HistoryLines + 5; n++)
@@ -134,7 +134,7 @@ public sealed class LineEditorTests
     [InlineData("\e")]
     [InlineData("\u202E")]
     [InlineData("\u0085")]
-    public void Characters_that_command_a_terminal_are_not_taken(string text) =>
+    public void Control_characters_are_ignored(string text) =>
         Assert.Equal("", Press(LineState.Empty, Keystroke.Typing(text)).State.Text);
 
     [Fact]
@@ -147,7 +147,7 @@ public sealed class LineEditorTests
         Assert.Equal([new LineEvent.Ignored()], events);
     }
 
-    /// <summary>Whatever is pressed, the cursor stands between characters, and no line is lost or invented.</summary>
+    /// <summary>For any keys, the cursor stays between characters, and no line is lost or invented.</summary>
     [Fact]
     public void The_cursor_never_stands_inside_a_character()
     {

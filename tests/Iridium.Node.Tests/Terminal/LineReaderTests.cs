@@ -13,7 +13,7 @@ public sealed class LineReaderTests
     }
 
     [Fact]
-    public void An_empty_line_is_no_end()
+    public void An_empty_line_does_not_end_the_input()
     {
         var reader = new LineReader(new StringReader("\r\n\n"));
         Assert.Equal(new LineRead("", false, false), reader.Read(100));
@@ -22,7 +22,7 @@ public sealed class LineReaderTests
     }
 
     [Fact]
-    public void What_is_over_the_limit_is_thrown_away()
+    public void Input_over_the_limit_is_discarded()
     {
         var reader = new LineReader(new StringReader("123456\n7"));
         Assert.Equal(new LineRead("123", true, false), reader.Read(3));
@@ -41,7 +41,7 @@ public sealed class LineReaderTests
         Assert.Equal("late", reader.Read(100).Text);
     }
 
-    /// <summary>A person who types when the test says so.</summary>
+    /// <summary>A keyboard that the test controls.</summary>
     private sealed class SlowReader(Action hesitates) : TextReader
     {
         private readonly System.Collections.Concurrent.BlockingCollection<char> _typed = [];

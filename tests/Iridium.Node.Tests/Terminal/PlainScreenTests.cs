@@ -8,7 +8,7 @@ public sealed class PlainScreenTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
-    /// <summary>Plays a session that answers every line with <c>got …</c>.</summary>
+    /// <summary>Simulates a session that replies to every line with <c>got …</c>.</summary>
     private static async Task<string> Transcript(string input, bool echo)
     {
         var output = new StringWriter();
@@ -40,11 +40,11 @@ public sealed class PlainScreenTests
         Assert.Equal("Welcome\n>>> got a\n>>> \n", await Transcript("a\n", echo: false));
 
     [Fact]
-    public async Task A_last_line_without_end_counts() =>
+    public async Task A_last_line_without_a_terminator_counts() =>
         Assert.Equal("Welcome\n>>> a\ngot a\n", await Transcript("a", echo: true));
 
     [Fact]
-    public async Task A_file_written_on_Windows_is_read_like_any() =>
+    public async Task A_file_with_Windows_line_endings_is_read() =>
         Assert.Equal("Welcome\n>>> a\ngot a\n", await Transcript("\uFEFFa\r\n", echo: true));
 
     [Fact]

@@ -7,7 +7,7 @@ using Iridium.Node.Terminal;
 
 namespace Iridium.Node.Tests.Terminal;
 
-/// <summary>What a person at a terminal sees, on a virtual terminal.</summary>
+/// <summary>The shell's display, checked on a virtual terminal.</summary>
 public sealed class ShellStateTests
 {
     private sealed class Person(int columns, int rows, bool color = false)
@@ -61,7 +61,7 @@ public sealed class ShellStateTests
     }
 
     [Fact]
-    public void A_submitted_line_stays_and_the_answer_follows()
+    public void A_submitted_line_stays_and_the_reply_follows()
     {
         Person person = new Person(40, 10).Sees(Prompt).Types("!quit").Presses(Key.Enter)
             .Sees(Line("Farewell! Have a great day!"), new ShellInput.Closed(0));
@@ -139,8 +139,10 @@ public sealed class ShellStateTests
         Assert.InRange(person.Sent.Length, 1000, 1100);
     }
 
-    /// <summary>After any history the screen shows every line written and every line submitted, once and in order,
-    /// and the prompt with the line below them, the cursor where the next character would go.</summary>
+    /// <summary>
+    /// After any sequence of inputs, the screen shows every written and submitted line once and in order, followed by the prompt with the cursor in
+    /// its place.
+    /// </summary>
     [Fact]
     public void Nothing_is_ever_torn_lost_or_doubled()
     {
@@ -186,7 +188,7 @@ public sealed class ShellStateTests
         terminal.Send(text + "|");
         List<string> rows = terminal.Lines;
         rows[^1] = rows[^1][..^1].TrimEnd();
-        // A line that ends at the edge: its break makes an empty row when the cursor had to be shown beyond it.
+        // A line that ends at the right edge gets an empty row if the cursor had to be shown beyond it.
         if (!finished && rows.Count > 1 && rows[^1].Length == 0) rows.RemoveAt(rows.Count - 1);
         return [.. rows.Select(row => row.TrimEnd())];
     }

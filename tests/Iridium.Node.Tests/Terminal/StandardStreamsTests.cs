@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Iridium.Node.Tests.Terminal;
 
-/// <summary>What a shell of Unix can do to the streams of a process. Each row is a line for <c>sh</c>.</summary>
+/// <summary>Redirections of the standard streams. Each row is a command line for <c>sh</c>.</summary>
 public sealed class StandardStreamsTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
@@ -23,13 +23,13 @@ public sealed class StandardStreamsTests : IDisposable
     [InlineData("echo '!help' | iridium $node >/dev/full", 74, "", "iridium: the output cannot be written: No space left")]
     [InlineData("(iridium endless.py; echo $? >&2) | head -1", 0, "tick\n", "141\n")]
     [InlineData("(iridium endless.py & p=$!; read line <wait; kill $p; wait $p; echo $? >&2) | (read line; echo >wait; cat >/dev/null)", 0, "", "143\n")]
-    // The reader takes the beginning of more than a pipe holds, and then stands still until the node has ended.
+    // The reader takes the start of more output than a pipe holds, and then blocks until the node has exited.
     [InlineData("""
         (echo 'print("x" * 200000)' | iridium $node & p=$!; cat wait; kill $p; wait $p; echo ended $? >&2; : >wait) |
         (grep -q xxx; : >wait; cat wait)
         """, 0, "", "ended 0\n")]
     [InlineData("mkdir gone; cd gone; rmdir ../gone; iridium hello.py", 3, "", "There is no file hello.py")]
-    public async Task A_stream_that_is_closed_full_or_something_else_has_a_clear_end(
+    public async Task A_closed_full_or_unusual_stream_has_a_clear_outcome(
         string line, int code, string output, string errors)
     {
         if (!OperatingSystem.IsLinux()) return;

@@ -4,8 +4,7 @@ using Iridium.Node.Terminal;
 
 namespace Iridium.Node.Tests.Terminal;
 
-/// <summary>Obeys what the shell sends as a terminal would (VT100's autowrap, cursor moves, erasing, scrolling), so
-/// that a test sees the screen a person sees.</summary>
+/// <summary>Interprets the shell's output as a VT100 would (autowrap, cursor moves, erasing, scrolling), so that a test sees what a user sees.</summary>
 internal sealed class VirtualTerminal(int columns, int rows)
 {
     private readonly List<string[]> _lines = [new string[columns]];

@@ -7,9 +7,8 @@ using Iridium.Node.Tests.Shell;
 namespace Iridium.Node.Tests.Transcripts;
 
 /// <summary>
-/// Whole sessions with the real program, without a terminal. The input is what follows the prompts in the golden
-/// file, so that the file reads as a session and is the whole test. <c>UPDATE_GOLDEN=1</c> writes the files anew;
-/// then read the diff.
+/// Whole sessions with the real tool, without a terminal. The input is whatever follows the prompts in the golden file. <c>UPDATE_GOLDEN=1</c>
+/// regenerates the files; review the diff afterward.
 /// </summary>
 public sealed partial class TranscriptTests : IDisposable
 {
@@ -23,7 +22,7 @@ public sealed partial class TranscriptTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Sessions))]
-    public async Task A_session_goes_as_its_file_says(string name)
+    public async Task A_session_matches_its_golden_file(string name)
     {
         string golden = Path.Combine(Folder(), name + ".session");
         string expected = await File.ReadAllTextAsync(golden);
@@ -36,7 +35,7 @@ public sealed partial class TranscriptTests : IDisposable
     [GeneratedRegex("^(?:>>> |Please enter the path to the file you wish to load: )(.*)$", RegexOptions.Multiline)]
     private static partial Regex Prompted();
 
-    // A busy machine must not make a session say that nobody answered.
+    // A busy machine must not cause a timeout.
     private const string LongTimeout = """
         iridium.shell { request-timeout = 60s, foreground-timeout = 60s }
         iridium.node.join-timeout = 60s
@@ -66,7 +65,7 @@ public sealed partial class TranscriptTests : IDisposable
         await process.WaitForExitAsync().WaitAsync(Timeout);
         Assert.Equal("", await errors);
         Assert.Equal(0, process.ExitCode);
-        // What differs from run to run and from place to place: the ports that the system chose, and this folder.
+        // Masks what varies between runs: the ports that the system chose, and this folder.
         return Regex.Replace(await output, @"(127\.0\.0\.1[: ])\d+", "$1PORT").Replace(Folder(), "FOLDER");
     }
 

@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Iridium.Palladium.Tests.Calls;
 
-/// <summary>What becomes of a program whose call wants too much.</summary>
+/// <summary>The state of a program after a call exceeds a limit.</summary>
 public sealed class CallLimitTests
 {
     private const string Source = """
@@ -74,7 +74,7 @@ public sealed class CallLimitTests
     }
 
     [Fact]
-    public void A_result_that_explodes_when_it_is_copied_is_refused()
+    public void A_result_that_expands_when_it_is_copied_is_rejected()
     {
         Assert.Contains("would be larger", Assert.Throws<InvalidResultException>(() => _program.Call("shared")).Message);
         Assert.Throws<InvalidResultException>(() => _program.Call<JsonElement>("shared"));

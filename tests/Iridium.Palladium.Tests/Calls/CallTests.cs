@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace Iridium.Palladium.Tests.Calls;
 
-/// <summary>What a C# application does with a script that others wrote.</summary>
+/// <summary>Calls from C# into a script.</summary>
 public sealed class CallTests
 {
     private const string Rules = """
@@ -42,7 +42,7 @@ public sealed class CallTests
     }
 
     [Fact]
-    public void Variables_live_on_between_calls()
+    public void Variables_persist_between_calls()
     {
         JsonElement order = JsonSerializer.SerializeToElement(new { country = "FR", lines = Array.Empty<int>() });
         for (int call = 0; call < 3; call++) _rules.Call("problems", order);
@@ -64,7 +64,7 @@ public sealed class CallTests
     [InlineData("Color.RED", "\"red\"")]
     [InlineData("(n * n for n in range(4))", "[0,1,4,9]")]
     [InlineData("order", """{"customer":"Ada","country":"DE","lines":[{"article":"pen","quantity":3}],"status":"Paid"}""")]
-    public void Values_come_out_as_JSON(string expression, string json)
+    public void Values_are_returned_as_JSON(string expression, string json)
     {
         PythonProgram program = Start($"""
             from dataclasses import dataclass
@@ -88,7 +88,7 @@ public sealed class CallTests
     }
 
     [Fact]
-    public void What_goes_in_comes_out_again()
+    public void Values_survive_a_round_trip()
     {
         PythonProgram echo = Start("def echo(value): return value");
         Assert.Equal(new DateTime(2024, 2, 29, 1, 2, 3, 4), Echo(new DateTime(2024, 2, 29, 1, 2, 3, 4)));
@@ -110,7 +110,7 @@ public sealed class CallTests
     }
 
     [Fact]
-    public void An_exception_of_the_program_is_told_with_its_place()
+    public void An_uncaught_exception_is_reported_with_its_location()
     {
         var failed = Assert.Throws<UncaughtException>(() => _rules.Call("problems", new { Country = "DE" }));
         Assert.Equal("AttributeError", failed.Type);
@@ -120,7 +120,7 @@ public sealed class CallTests
     }
 
     [Fact]
-    public void A_function_that_is_not_there_is_named_with_those_that_are()
+    public void A_missing_function_is_reported_with_the_available_ones()
     {
         var missing = Assert.Throws<MissingFunctionException>(() => _rules.Call("problem", 1));
         Assert.Equal("The program has no function 'problem'. Did you mean 'problems'?", missing.Message);
@@ -140,7 +140,7 @@ public sealed class CallTests
     [InlineData("try:\n        while True: pass\n    finally:\n        total = -1", "Fuel")]
     [InlineData("kept = []\n    while True: kept.append('x' * 1000 + str(len(kept)))", "Memory")]
     [InlineData("while True: print('x' * 1000)", "Output")]
-    public void A_call_that_wants_too_much_is_cut_off_and_the_program_lives_on(string body, string limit)
+    public void A_call_that_exceeds_a_limit_is_aborted_and_the_program_continues(string body, string limit)
     {
         PythonProgram program = Start(
             $"total = 0\ndef greedy():\n    global total\n    total += 1\n    {body}\n\ndef read(): return total\n",
@@ -152,7 +152,7 @@ public sealed class CallTests
     }
 
     [Fact]
-    public void A_call_can_be_cancelled_and_the_program_lives_on()
+    public void A_call_can_be_cancelled_and_the_program_continues()
     {
         using var cancelled = new CancellationTokenSource();
         PythonProgram program = Start(
@@ -163,7 +163,7 @@ public sealed class CallTests
     }
 
     [Fact]
-    public void The_host_gives_input_time_and_chance_and_gets_the_output()
+    public void The_host_supplies_input_time_and_randomness_and_receives_the_output()
     {
         var output = new StringBuilder();
         PythonProgram program = Start(
@@ -204,7 +204,7 @@ public sealed class CallTests
     [InlineData("return [1, 'x']", "cannot be converted to Int32.")]
     [InlineData("return problems", "A function cannot be copied out of the program: return numbers, strings, lists, dicts or dataclasses.")]
     [InlineData("x = []\n    x.append(x)\n    return x", "The result is more than 64 objects deep, or contains itself.")]
-    public void A_result_that_does_not_fit_says_why(string body, string message)
+    public void A_result_that_cannot_be_converted_says_why(string body, string message)
     {
         PythonProgram program = Start($"def problems():\n    {body}\n");
         Assert.EndsWith(message, Assert.Throws<InvalidResultException>(() => program.Call<int>("problems")).Message);

@@ -3,13 +3,13 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Palladium.Tests.Calls;
 
-/// <summary>Python as people type it, line by line.</summary>
+/// <summary>Python at an interactive prompt.</summary>
 public sealed class InteractiveTests
 {
     private readonly InteractivePython _session = new();
 
     [Fact]
-    public void Expressions_show_their_value_and_names_live_on()
+    public void Expressions_show_their_value_and_names_persist()
     {
         Assert.Equal("3\n", Type("1 + 2"));
         Assert.Equal("6\n", Type("_ * 2"));
@@ -22,7 +22,7 @@ public sealed class InteractiveTests
     }
 
     [Fact]
-    public void Modules_classes_and_closures_live_on()
+    public void Modules_classes_and_closures_persist()
     {
         Type("import math, collections");
         Assert.Equal("2.0\n", Type("math.sqrt(4)"));
@@ -35,7 +35,7 @@ public sealed class InteractiveTests
     }
 
     [Fact]
-    public void After_an_error_the_session_lives_on()
+    public void The_session_continues_after_an_error()
     {
         Type("x = 1");
         Assert.Equal("<prompt>:2:5: SyntaxError: invalid syntax", Type("x = = 2").Split('\n')[0]);
@@ -68,7 +68,7 @@ public sealed class InteractiveTests
     [InlineData("if x", true)]
     [InlineData("", true)]
     [InlineData("# a note", true)]
-    public void A_prompt_knows_when_a_text_is_whole(string text, bool isWhole) =>
+    public void A_prompt_detects_complete_input(string text, bool isWhole) =>
         Assert.Equal(isWhole, InteractivePython.IsCompleteInput(text));
 
     [Fact]

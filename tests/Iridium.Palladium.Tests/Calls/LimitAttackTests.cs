@@ -117,7 +117,7 @@ public sealed class LimitAttackTests
     [InlineData("a = [0]\n    for _ in range(40): a = [a, a]\n    return a")]
     [InlineData("return ['a' * 1_000_000] * 1000")]
     [InlineData("return [{'a' * 1_000_000: 1}] * 1000")]
-    public void A_result_that_expands_is_refused(string body)
+    public void A_result_that_expands_is_rejected(string body)
     {
         PythonProgram program = Start($"def entry():\n    {body}");
         Assert.Throws<InvalidResultException>(() => program.Call("entry"));
@@ -134,7 +134,7 @@ public sealed class LimitAttackTests
         "too large|too long|more than", PythonScript.Compile(start + string.Concat(Enumerable.Repeat(part, count)) + end).Errors[0].Message);
 
     [Fact]
-    public void Looking_at_a_machine_costs_it_nothing()
+    public void Inspecting_a_machine_costs_it_nothing()
     {
         var image = PythonScript.Compile("x = 1\ny = 2").Image!;
         var machine = new Machine(Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);

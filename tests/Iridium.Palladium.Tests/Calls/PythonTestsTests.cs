@@ -3,7 +3,7 @@ namespace Iridium.Palladium.Tests.Calls;
 public sealed class PythonTestsTests
 {
     [Fact]
-    public void Each_test_comes_out_as_its_name_says()
+    public void Each_test_has_the_outcome_that_its_name_states()
     {
         TestOutcome[] outcomes = Run("""
             import asyncio, sys, unittest, pytest
@@ -104,7 +104,7 @@ public sealed class PythonTestsTests
     [InlineData("def pytest_generate_tests(metafunc): pass", "would be ignored")]
     [InlineData("import pytest\ndef test_a(): pytest.exit()", "no attribute 'exit'")]
     [InlineData("def test_a(): pass\nraise SystemExit\ndef test_b(): 1 / 0", "SystemExit")]
-    public void Nothing_is_passed_over_in_silence(string source, string reason) =>
+    public void No_test_is_skipped_silently(string source, string reason) =>
         Assert.Contains(reason, Assert.ThrowsAny<PythonException>(() => Run(source)).Message);
 
     private static TestOutcome[] Run(string source) => [.. PythonTests.Compile(source).Run()];

@@ -5,7 +5,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tests.Code;
 
-/// <summary>The machine takes whatever the compiler makes.</summary>
+/// <summary>The verifier accepts everything that the compiler emits.</summary>
 public sealed class ImageTests
 {
     private static readonly string[] Samples =

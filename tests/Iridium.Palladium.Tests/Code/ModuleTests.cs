@@ -39,7 +39,7 @@ public sealed class ModuleTests
             """));
 
     [Fact]
-    public void An_error_in_a_module_reaches_who_imports_it_each_time() => Assert.Equal(
+    public void An_error_in_a_module_reaches_its_importer_each_time() => Assert.Equal(
         "division by zero\ndivision by zero\n",
         Run("for _ in range(2):\n    try: import fails\n    except ZeroDivisionError as error: print(error)"));
 
@@ -64,7 +64,7 @@ public sealed class ModuleTests
     [InlineData("import sys, asyncio\nif sys.platform == 'win32': asyncio.ProactorEventLoop()", null)]
     [InlineData("from os import *\nlistdir(sep)", "os.listdir is not available in Iridium")]
     [InlineData("import decimal\ndecimal.Context(clamp=1)", "decimal.Context(clamp=) is not available in Iridium")]
-    public void What_is_missing_is_refused_unless_the_program_can_do_without(string source, string? error) =>
+    public void A_missing_module_is_rejected_unless_its_import_is_guarded(string source, string? error) =>
         Assert.Equal(error, PythonScript.Compile(source).Errors.SingleOrDefault()?.Message);
 
     [Theory]
@@ -80,17 +80,17 @@ public sealed class ModuleTests
     [InlineData("import ast\nast.parse('1')", "literal_eval")]
     [InlineData("from unittest import mock\nmock.Mock()", "a replacement")]
     [InlineData("import sys\nsys.path.insert(0, 'lib')\nimport util\nutil.f()", "modules are resolved")]
-    public void What_is_missing_has_one_error_with_a_way_out(string source, string way) =>
+    public void A_missing_module_has_one_error_with_a_hint(string source, string way) =>
         Assert.Contains(way, Assert.Single(PythonScript.Compile(source).Errors).Hint);
 
     [Theory]
     [InlineData("from common import *\nprint(string.digits[5])")]
     [InlineData("from common import re as patterns\nprint(patterns.escape('5'))")]
     [InlineData("import common\nprint(common.string.digits[5])")]
-    public void A_module_passes_on_those_that_it_has_imported(string source) => Assert.Equal("5\n", Run(source));
+    public void A_module_exposes_the_modules_that_it_has_imported(string source) => Assert.Equal("5\n", Run(source));
 
     [Fact]
-    public void So_does_the_prelude_of_a_platform() => Assert.Equal("5", PythonScript
+    public void A_prelude_exposes_the_modules_that_it_has_imported() => Assert.Equal("5", PythonScript
         .Compile("def five(): return string.digits[5]", shape: new ProgramShape { Prelude = "import string" })
         .Start().Call<string>("five"));
 
@@ -104,14 +104,14 @@ public sealed class ModuleTests
         Assert.Equal(warnings, PythonScript.Compile(source, find: Files.GetValueOrDefault).Warnings.Length);
 
     [Fact]
-    public void The_errors_of_all_files_come_at_once()
+    public void The_errors_of_all_files_are_reported_at_once()
     {
         PythonScript script = PythonScript.Compile("import broken\nx = = 1", "main.py", Files.GetValueOrDefault);
         Assert.Equal(["main.py:2", "broken.py:1"], script.Errors.Select(error => $"{error.File}:{error.Line}"));
     }
 
     [Fact]
-    public void Of_the_library_only_what_is_used_is_in_the_image()
+    public void An_image_contains_only_the_library_code_that_is_used()
     {
         int plain = PythonScript.Compile("print(1)").Image!.Length;
         int small = PythonScript.Compile("from itertools import pairwise\nprint(pairwise('ab'))").Image!.Length;

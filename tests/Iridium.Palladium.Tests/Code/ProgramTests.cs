@@ -2,7 +2,7 @@ using Iridium.Palladium.Tests.Library;
 
 namespace Iridium.Palladium.Tests.Code;
 
-/// <summary>The language, program by program, each with what CPython 3.13 prints.</summary>
+/// <summary>Golden programs for the language, each with CPython 3.13's output.</summary>
 public sealed class ProgramTests
 {
     private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "Code", "Programs");

@@ -6,10 +6,10 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tests.Engines;
 
-/// <summary>Compiled code does what the interpreter does: after every slice both machines are the same, to the byte.</summary>
+/// <summary>Compiled code matches the interpreter: after every slice, both machines are identical.</summary>
 public sealed class CompiledCodeTests
 {
-    private const int MostSlices = 3000;
+    private const int MaxSlices = 3000;
 
     public static TheoryData<string> Language => In("Samples", Path.Combine("Code", "Programs"), Path.Combine("Snapshots", "Programs"));
 
@@ -26,12 +26,12 @@ public sealed class CompiledCodeTests
     {
         PythonScript script = PythonScript.Compile(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, file)));
         if (script.Errors.Length > 0) return;
-        // Each engine has its own: once a function is compiled, everybody who runs the image uses that.
+        // Each engine has its own image, because compiled functions are shared by all machines that run one.
         (VerifiedImage plain, VerifiedImage hot) = (Verify(script), Verify(script));
         (Machine interpreted, Machine compiled) = (new Machine(plain), new Machine(hot));
         var engine = new JitEngine(hotFuel: 1);
         var random = new Random(1);
-        for (int slice = 0; slice < MostSlices; slice++)
+        for (int slice = 0; slice < MaxSlices; slice++)
         {
             int fuel = random.Next(1, slice < 100 ? 300 : 20_000);
             List<VmEffect> expected = [], effects = [];
@@ -43,7 +43,7 @@ public sealed class CompiledCodeTests
             {
                 byte[] snapshot = Snapshot.Take(interpreted);
                 Assert.Equal(snapshot, Snapshot.Take(compiled));
-                // What one engine has left in the middle of a loop goes on in the other.
+                // One engine resumes a loop that the other has paused.
                 if (slice % 3 == 0) (interpreted, compiled) = (Restore(Snapshot.Take(compiled), plain), Restore(snapshot, hot));
             }
             if (result.Ended) return;
@@ -54,7 +54,7 @@ public sealed class CompiledCodeTests
         }
     }
 
-    /// <summary>A durable program is replayed up to a count of fuel, by whichever engine and from whichever snapshot.</summary>
+    /// <summary>A durable program is replayed up to a fuel count, on either engine and from any snapshot.</summary>
     [Theory]
     [MemberData(nameof(Language))]
     [MemberData(nameof(Library))]
@@ -77,7 +77,7 @@ public sealed class CompiledCodeTests
         }
     }
 
-    /// <summary>What an earlier call has left in a register would count as memory of the program, but not after a snapshot.</summary>
+    /// <summary>A stale value in a register would count as the program's memory, but not after a snapshot.</summary>
     [Theory]
     [MemberData(nameof(Language))]
     [MemberData(nameof(Library))]
@@ -100,7 +100,7 @@ public sealed class CompiledCodeTests
         }
     }
 
-    /// <summary>A thread of the pool has 1.5 MB, and on some systems less. Nobody survives when it runs out.</summary>
+    /// <summary>A pool thread has 1.5 MB of stack, and on some systems less. A stack overflow ends the process.</summary>
     [Fact]
     public void Deep_calls_of_a_long_function_leave_room_on_the_native_stack()
     {
@@ -165,7 +165,7 @@ public sealed class CompiledCodeTests
     {
         HostRequestKind.Clock => new HostReply.Milliseconds(1_700_000_000_000 + slice),
         HostRequestKind.Random => new HostReply.Number(slice * 31_415_927),
-        // A sleep, which is over at once.
+        // A sleep, which completes at once.
         HostRequestKind.Function => new HostReply.Result(Vm.Values.Value.None),
         _ => new HostReply.End(),
     };

@@ -4,8 +4,8 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Tests.Engines;
 
 /// <summary>
-/// <c>IRIDIUM_COMPILES=all dotnet test</c> runs every program of these tests in compiled code from its first instruction on, as far as
-/// its functions are short enough. Without it they run as users' programs do.
+/// <c>IRIDIUM_COMPILES=all dotnet test</c> compiles every function that is short enough before its first instruction. Otherwise only hot code is
+/// compiled.
 /// </summary>
 internal static class CompiledEverywhere
 {

@@ -8,14 +8,14 @@ namespace Iridium.Palladium.Tests.Generated;
 /// <summary>A program with what CPython printed, as <c>programs.py</c> writes it.</summary>
 internal sealed partial record Comparison(string Name, string Source, string Output)
 {
-    /// <summary>Of a program that is quite different the first lines tell enough.</summary>
+    /// <summary>The first lines are enough to identify a large difference.</summary>
     private const int MaximumShown = 5;
 
     private const int Width = 150;
 
     public static Comparison Read(string line) => JsonSerializer.Deserialize<Comparison>(line, JsonSerializerOptions.Web)!;
 
-    /// <summary>Where this machine prints something else, or null.</summary>
+    /// <summary>Returns where the output differs from CPython's, or null.</summary>
     public string? Difference()
     {
         string[] wanted = Addresses().Replace(Output, "0x").Split('\n');
@@ -49,7 +49,7 @@ internal sealed partial record Comparison(string Name, string Source, string Out
     private static string Part(string line, int from) =>
         (from > 0 ? "…" : "") + line[from..Math.Min(line.Length, from + Width)];
 
-    /// <summary>Where an object is differs from run to run.</summary>
+    /// <summary>Object addresses differ between runs.</summary>
     [GeneratedRegex("0x[0-9a-f]{6,}")]
     private static partial Regex Addresses();
 }

@@ -14,7 +14,7 @@ import sources
 
 
 def run(name, source):
-    """Gives what a program prints, and the type of what it does not catch."""
+    """Returns a program's output, and the type of any uncaught exception."""
     module = sys.modules["__main__"] = types.ModuleType("__main__")
     module.__file__ = name
     sys.argv = [name]
@@ -42,7 +42,7 @@ def main():
     options.add_argument("files", nargs="*", type=pathlib.Path)
     chosen = options.parse_args()
     for file in chosen.files:
-        # A process of its own keeps a program's deeds to itself. Random ones change nothing that lasts.
+        # A separate process isolates a program's side effects. Generated programs have none that last.
         if not os.fork():
             answer(str(file), file.read_text("utf-8"))
             os._exit(0)

@@ -3,7 +3,7 @@ using Iridium.Palladium.Library;
 
 namespace Iridium.Palladium.Tests.Host;
 
-/// <summary>What an application lends to scripts, and what they make of it.</summary>
+/// <summary>Host functions, as the application and the script see them.</summary>
 public sealed class HostFunctionTests
 {
     private readonly List<string> _done = [];
@@ -54,7 +54,7 @@ public sealed class HostFunctionTests
     [InlineData("charge('ada', 'much')", "TypeError charge() argument 'cents' must be int, not str")]
     [InlineData("charge(None, 1)", "TypeError charge() argument 'customer' must be str, not None")]
     [InlineData("broken()", "HostFailure broken() failed")]
-    public void What_goes_wrong_outside_is_an_exception_inside(string call, string seen)
+    public void A_host_failure_raises_an_exception_in_the_program(string call, string seen)
     {
         PythonProgram program = Start($"""
             from host import broken, charge
@@ -71,7 +71,7 @@ public sealed class HostFunctionTests
     }
 
     [Fact]
-    public void A_failure_that_nobody_catches_brings_its_cause()
+    public void An_uncaught_host_failure_includes_its_cause()
     {
         PythonProgram program = Start("from host import broken\ndef run(): broken()");
         var failed = Assert.Throws<UncaughtException>(() => program.Call("run"));
@@ -96,14 +96,14 @@ public sealed class HostFunctionTests
     }
 
     [Fact]
-    public void A_host_without_functions_says_so()
+    public void A_host_without_functions_is_reported()
     {
         SourceError found = Assert.Single(PythonScript.Compile("from host import charge\ncharge()").Errors);
         Assert.Equal("this host provides no host functions", found.Hint);
     }
 
     [Fact]
-    public async Task A_function_that_does_not_answer_is_given_up()
+    public async Task A_function_that_does_not_return_times_out()
     {
         var given = new TaskCompletionSource<CancellationToken>();
         var slow = new HostFunctions { Timeout = TimeSpan.FromMilliseconds(20) }.Add("wait", async (CancellationToken cancelled) =>
@@ -117,7 +117,7 @@ public sealed class HostFunctionTests
     }
 
     [Fact]
-    public async Task A_caller_can_give_up_and_the_program_lives_on()
+    public async Task A_caller_can_cancel_and_the_program_continues()
     {
         var entered = new TaskCompletionSource();
         HostFunctions slow = new HostFunctions().Add("wait", async (bool really) =>
@@ -136,7 +136,7 @@ public sealed class HostFunctionTests
     }
 
     [Fact]
-    public async Task No_more_calls_than_allowed_are_under_way()
+    public async Task Calls_in_flight_are_limited()
     {
         int now = 0, most = 0;
         HostFunctions few = new HostFunctions { MaxConcurrentCalls = 2 }.Add("work", async () =>
@@ -205,7 +205,7 @@ public sealed class HostFunctionTests
     [InlineData("a b")]
     [InlineData("class")]
     [InlineData("reserve")]
-    public void Names_that_cannot_be_are_refused(string name) => Assert.Throws<ArgumentException>(() => _shop.Add(name, () => 1));
+    public void Invalid_function_names_are_rejected(string name) => Assert.Throws<ArgumentException>(() => _shop.Add(name, () => 1));
 
     private PythonProgram Start(string source)
     {

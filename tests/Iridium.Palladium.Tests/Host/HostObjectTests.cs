@@ -28,7 +28,7 @@ public sealed class HostObjectTests
     [InlineData("cart.add_item('1')", "TypeError: add_item() argument 'cents' must be int, not str")]
     [InlineData("cart.get_type()", "AttributeError: 'cart' object has no attribute 'get_type'")]
     [InlineData("cart.total = 1", "AttributeError")]
-    public void What_a_script_gets_wrong_is_told(string line, string error) =>
+    public void Misuse_of_a_host_object_is_reported(string line, string error) =>
         Assert.StartsWith(error, Assert.Throws<UncaughtException>(() => Run(line)).Message);
 
     private object? Run(string line) =>

@@ -1,6 +1,6 @@
 namespace Iridium.Palladium.Tests.Host;
 
-/// <summary>Scripts of platforms, as they were written for them.</summary>
+/// <summary>Scripts that were written for other platforms.</summary>
 public sealed class ProgramShapeTests
 {
     private static readonly ProgramShape Shape = new()

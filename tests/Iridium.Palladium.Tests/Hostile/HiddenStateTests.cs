@@ -4,7 +4,7 @@ using Iridium.Vm.Image;
 
 namespace Iridium.Palladium.Tests.Hostile;
 
-/// <summary>Scripts that feel for what no snapshot holds, such as caches and the lengths of arrays.</summary>
+/// <summary>Scripts that probe for state that no snapshot holds, such as caches and array capacities.</summary>
 public sealed class HiddenStateTests
 {
     private const string Depth = """

@@ -2,18 +2,15 @@ using System.Text;
 
 namespace Iridium.Palladium.Tests.Hostile;
 
-/// <summary>
-/// Scripts that attack their host, by kind of attack. Behind <c>###</c> stands what ends each: an exception, or the limit that cuts it
-/// off.
-/// </summary>
+/// <summary>Scripts that attack their host, by kind of attack. The text after <c>###</c> is the exception or limit that ends each.</summary>
 public sealed class HostileScriptTests
 {
-    /// <summary>Small, so that nothing takes long; what a script allocates in vain is some multiple of the memory.</summary>
+    /// <summary>Small, so that the tests are fast. A script's garbage is a multiple of its memory limit.</summary>
     private static readonly Limits Small = new() { Memory = 4 << 20, Fuel = 2_000_000, Output = 1 << 20 };
 
-    private const long MostAllocated = 1L << 30;
+    private const long MaxAllocated = 1L << 30;
 
-    /// <summary>The folder of these files in the repository, to write what happens now. Then read the difference.</summary>
+    /// <summary>The repository's folder of these files, to regenerate the expected outcomes. Review the diff afterward.</summary>
     private static readonly string? Accept = Environment.GetEnvironmentVariable("IRIDIUM_ACCEPT_HOSTILE");
 
     private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "Hostile");
@@ -23,7 +20,7 @@ public sealed class HostileScriptTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void A_script_is_ended_and_its_host_lives(string kind)
+    public void A_hostile_script_is_stopped_and_its_host_survives(string kind)
     {
         string expected = File.ReadAllText(Path.Combine(Folder, $"{kind}.txt")).ReplaceLineEndings("\n");
         var actual = new StringBuilder();
@@ -31,10 +28,10 @@ public sealed class HostileScriptTests
         {
             string source = part[(part.IndexOf('\n') + 1)..];
             long before = GC.GetAllocatedBytesForCurrentThread();
-            // Some need more fuel to come as deep as they want.
+            // Some need more fuel to reach their full depth.
             string end = EndOf(source, kind == "native_stack" ? Small with { Fuel = 10_000_000 } : Small);
             long allocated = GC.GetAllocatedBytesForCurrentThread() - before;
-            if (allocated > MostAllocated) end += $", but only after {allocated >> 20} MiB were allocated";
+            if (allocated > MaxAllocated) end += $", but only after {allocated >> 20} MiB were allocated";
             actual.Append("### ").Append(end).Append('\n').Append(source);
             Assert.Equal("4\n", Output("print(2 + 2)", Small));
         }

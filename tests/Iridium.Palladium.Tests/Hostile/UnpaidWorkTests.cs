@@ -5,7 +5,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tests.Hostile;
 
-/// <summary>What takes long costs much fuel, and what no fuel pays for is short. Nothing here looks at a clock.</summary>
+/// <summary>Long operations cost proportional fuel, and uncharged ones are short. No test here measures time.</summary>
 public sealed class UnpaidWorkTests
 {
     private const string Trees = "t = u = ()\nfor i in range(12): t = (t, t); u = (u, u)";
@@ -14,7 +14,7 @@ public sealed class UnpaidWorkTests
     private const string Big = "import decimal, math, random\nn = 1 << 80000";
     private const string Groups = "import re\nm = re.match('()' * 2000, '')";
 
-    /// <summary>1,100 keys in the bucket of a key whose hash is none of theirs.</summary>
+    /// <summary>1,100 keys in the bucket of a key that has a different hash.</summary>
     private const string Chain = """
         inverse = pow(0x9E3779B97F4A7C15, -1, 2**64)
         keys = {key for i in range(8800) if (key := (2**62 + i) * inverse % 2**64) < 2**61 - 1}
@@ -52,7 +52,7 @@ public sealed class UnpaidWorkTests
     public void Long_work_costs_fuel(string before, string work, int least = 1000) =>
         Assert.InRange(FuelOf($"{before}\n{work}") - FuelOf(before), least, long.MaxValue);
 
-    /// <summary>The living objects are counted only when enough was taken, so what takes nothing can fill the host.</summary>
+    /// <summary>Live objects are counted only after enough memory was charged, so an uncharged allocation could exhaust the host's.</summary>
     [Theory]
     [InlineData(Big, "-1 % n")]
     [InlineData(Big, "sum([n, 1])")]
@@ -81,7 +81,7 @@ public sealed class UnpaidWorkTests
         def deep(n): return deep(n - 1) if n else copy.deepcopy(nested)
         deep(2990)
         """)]
-    public void The_host_does_not_make_the_same_again_and_again(string source)
+    public void The_host_does_not_repeat_uncharged_work(string source)
     {
         Machine machine = Start(source);
         long before = GC.GetAllocatedBytesForCurrentThread();
@@ -115,7 +115,7 @@ public sealed class UnpaidWorkTests
     }
 
     [Fact]
-    public void A_guess_looks_at_some_names_only() =>
+    public void A_suggestion_examines_a_bounded_number_of_names() =>
         Assert.Null(Suggestion.For("totel", Enumerable.Repeat("other", 10_000).Append("total")));
 
     private static long FuelOf(string source) => Run(source).FuelUsed;

@@ -16,8 +16,8 @@ public sealed partial class LanguageTests
     private const string EndMark = "<!-- end -->";
     private const int ModulesInLine = 10;
 
-    /// <summary>Names that are there or missing, in one row; more say too little.</summary>
-    private const int MostNames = 40;
+    /// <summary>The number of names that one row lists.</summary>
+    private const int MaxNames = 40;
 
     [GeneratedRegex("```python\n(.*?)```", RegexOptions.Singleline)]
     private static partial Regex Example { get; }
@@ -25,7 +25,7 @@ public sealed partial class LanguageTests
     private static string Page => Path.Combine(Root(), "docs", "python.md");
 
     [Fact]
-    public void The_table_of_the_library_is_true()
+    public void The_table_of_the_library_is_current()
     {
         string[] rows = [.. File.ReadLines(Path.Combine(AppContext.BaseDirectory, "Language", "cpython-names.txt"))];
         string table = "\n| Module or type | Available names |\n|---|---|\n" + string.Concat(
@@ -45,7 +45,7 @@ public sealed partial class LanguageTests
             $"{example.Groups[1].Value}\nprint(total([Line('lamp', 5000, 2)], date(2024, 3, 1)))")));
 
     [Fact]
-    public void The_samples_print_what_they_say()
+    public void The_samples_print_their_expected_output()
     {
         string[] samples = [.. Directory.GetFiles(Path.Combine(Root(), "src", "samples", "programs"), "*.py")
             .Select(File.ReadAllText).Where(text => text.Contains(Prints, StringComparison.Ordinal))];
@@ -66,7 +66,7 @@ public sealed partial class LanguageTests
         else File.WriteAllText(file, page[..start] + wanted + page[end..]);
     }
 
-    /// <summary>Asks a program, since modules are written in two languages and some make their names as they are asked.</summary>
+    /// <summary>Runs a program, because modules are written in two languages and some create their names on demand.</summary>
     private static IEnumerable<(string Owner, string[] Names, HashSet<string> There)> FindMissing(string[] rows)
     {
         var program = new StringBuilder();
@@ -81,10 +81,10 @@ public sealed partial class LanguageTests
             if (!owner.EndsWith('.')) program.Append($"import {owner}\n");
             program.Append($"print('{owner}:', *[name for name in '{names}'.split() if hasattr({owner.TrimEnd('.')}, name)])\n");
         }
-        string[] answers = ScriptRunner.Run(program.ToString()).TrimEnd('\n').Split('\n');
-        Assert.Equal(rows.Length, answers.Length);
-        return rows.Zip(answers, (row, answer) => (
-            row.Split(": ")[0].TrimEnd('.'), row.Split(": ")[1].Split(' '), answer.Split(' ').Skip(1).ToHashSet()));
+        string[] results = ScriptRunner.Run(program.ToString()).TrimEnd('\n').Split('\n');
+        Assert.Equal(rows.Length, results.Length);
+        return rows.Zip(results, (row, result) => (
+            row.Split(": ")[0].TrimEnd('.'), row.Split(": ")[1].Split(' '), result.Split(' ').Skip(1).ToHashSet()));
     }
 
     private static bool IsBuiltIn(string name) =>
@@ -98,8 +98,8 @@ public sealed partial class LanguageTests
             : missing.Length <= there.Count ? $"{All} but {List(missing)}" : List([.. names.Where(there.Contains)]);
     }
 
-    private static string List(string[] names) => names.Length <= MostNames
-        ? string.Join(", ", names) : $"{string.Join(", ", names.Take(MostNames))} and {names.Length - MostNames} more";
+    private static string List(string[] names) => names.Length <= MaxNames
+        ? string.Join(", ", names) : $"{string.Join(", ", names.Take(MaxNames))} and {names.Length - MaxNames} more";
 
     internal static string Root([CallerFilePath] string file = "") =>
         Path.GetFullPath(Path.Combine(Path.GetDirectoryName(file)!, "../../.."));

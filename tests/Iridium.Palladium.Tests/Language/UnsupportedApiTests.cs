@@ -4,18 +4,18 @@ using Iridium.Palladium.Tests.Library;
 
 namespace Iridium.Palladium.Tests.Language;
 
-/// <summary>What CPython has within our modules is either there, or refused before the run.</summary>
+/// <summary>Every CPython API of a supported module is either implemented or rejected at compile time.</summary>
 public sealed class UnsupportedApiTests
 {
     private static string Table => Path.Combine(LanguageTests.Root(), "src", "Iridium.Palladium", "Library", "UnsupportedApis.txt");
 
-    /// <summary>After a change of the library, IRIDIUM_ACCEPT_LIBRARY=1 writes the table anew.</summary>
+    /// <summary>After a change to the library, IRIDIUM_ACCEPT_LIBRARY=1 regenerates the table.</summary>
     [Fact]
     public void The_table_has_all_members_and_keywords_that_are_missing_and_no_others()
     {
         var program = new StringBuilder(File.ReadAllText(Stored("gaps.py")));
         foreach (string module in Modules()) program.Append($"import {module}\n[{module}]\n");
-        // Within a try, nothing is refused.
+        // Nothing is rejected inside a try statement.
         program.Append("try:\n");
         foreach (string[] row in File.ReadLines(Stored("cpython-members.txt")).Select(line => line.Split(" | ")))
             program.Append($"    compare('{row[0]}', lambda: {row[1]}, '{row[2]}')\n");
@@ -27,13 +27,13 @@ public sealed class UnsupportedApiTests
     }
 
     [Fact]
-    public void Each_gap_is_refused()
+    public void Each_unsupported_API_is_rejected()
     {
         string[] modules = Modules();
         Assert.All(File.ReadLines(Table).Select(line => line.Split(' ')).Where(row => row[0][^1] != '*'), row =>
         {
             string module = modules.Last(name => $"{row[0]}.".StartsWith($"{name}.", StringComparison.Ordinal));
-            // Some classes have no name here, and a source has only so many errors.
+            // Some classes cannot be named here, and the number of errors per source is limited.
             string start = $"import {module}\ntry: owner = {row[0]}\nexcept AttributeError: pass\n";
             foreach (string[] members in row.Skip(1).Chunk(20))
             {
@@ -57,7 +57,7 @@ public sealed class UnsupportedApiTests
     [InlineData("import unittest\nclass A(unittest.TestCase):\n def run(self): super().run()", "TestCase.run")]
     [InlineData("def f():\n from os import path\n path.exists('a')\nf()", "os.path.exists")]
     [InlineData("print(str.upper.__doc__)", "str.upper.__doc__")]
-    public void It_is_found_as_people_write_it(string source, string what)
+    public void Common_spellings_of_an_unsupported_API_are_detected(string source, string what)
     {
         SourceError error = Assert.Single(PythonScript.Compile(source).Errors);
         Assert.EndsWith($"{what} is not available in Iridium", error.Message, StringComparison.Ordinal);
@@ -81,14 +81,14 @@ public sealed class UnsupportedApiTests
     [InlineData("a = b\nb = a\na.cast()")]
     [InlineData("def size(items): pass\nsize.__doc__ = len.__doc__")]
     [InlineData("class A(dict): 'mine'\nprint(A.__doc__, A().__doc__, property(A).__doc__)")]
-    public void What_may_mean_something_else_is_let_be(string source) => Assert.Empty(PythonScript.Compile(source).Errors);
+    public void An_ambiguous_name_is_not_rejected(string source) => Assert.Empty(PythonScript.Compile(source).Errors);
 
     [Theory]
     [InlineData("'a'.encode('big' + '5'[:])")]
     [InlineData("getattr(argparse.ArgumentParser(), 'register')")]
     [InlineData("getattr(argparse, 'FileType')")]
     [InlineData("argparse.ArgumentParser(**{'prefix_chars': '+'})")]
-    public void What_shows_only_in_the_run_does_not_blame_the_program(string source) => Assert.Contains(
+    public void An_unsupported_API_that_is_found_at_run_time_does_not_blame_the_program(string source) => Assert.Contains(
         "not available in Iridium", ScriptRunner.Run($"import argparse\ntry: {source}\nexcept Exception as error: print(error)"));
 
     private static string[] Modules() =>

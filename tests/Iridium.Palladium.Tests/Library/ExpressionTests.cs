@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Iridium.Palladium.Tests.Library;
 
-/// <summary>Tables of expressions, each with CPython's answer below it; <c>Expressions/answer.py</c> writes those.</summary>
+/// <summary>Tables of expressions, each with CPython's result below it. <c>Expressions/answer.py</c> generates the results.</summary>
 public sealed class ExpressionTests
 {
     private const string Show = """
@@ -25,7 +25,7 @@ public sealed class ExpressionTests
     {
         string[] lines = File.ReadAllLines(Path.Combine(Folder, $"{table}.txt"));
         string[] expressions = [.. lines.Where(line => line.Length > 0 && line[0] is not (' ' or '#'))];
-        string[] answers = [.. lines.Where(line => line.StartsWith("    ")).Select(line => line[4..])];
+        string[] results = [.. lines.Where(line => line.StartsWith("    ")).Select(line => line[4..])];
         var program = new StringBuilder(Show);
         foreach (string expression in expressions) program.Append($"show(lambda: ({expression}))\n");
         string[] given = ScriptRunner.Run(program.ToString()).Split('\n');
@@ -33,8 +33,8 @@ public sealed class ExpressionTests
         var wrong = new StringBuilder();
         for (int index = 0; index < expressions.Length; index++)
         {
-            string answer = index < given.Length ? given[index] : "(nothing)";
-            if (answer != answers[index]) wrong.Append($"{expressions[index]}\n  CPython: {answers[index]}\n  here:    {answer}\n");
+            string result = index < given.Length ? given[index] : "(nothing)";
+            if (result != results[index]) wrong.Append($"{expressions[index]}\n  CPython: {results[index]}\n  here:    {result}\n");
         }
         Assert.True(wrong.Length == 0, wrong.ToString());
     }

@@ -2,7 +2,7 @@ using Iridium.Palladium.Library;
 
 namespace Iridium.Palladium.Tests.Library;
 
-/// <summary>The texts are CPython's.</summary>
+/// <summary>The expected strings are CPython's.</summary>
 public sealed class LiteralsTests
 {
     [Theory]
@@ -30,7 +30,7 @@ public sealed class LiteralsTests
     [InlineData("it's", "\"it's\"")]
     [InlineData("it's \"so\"", "'it\\'s \"so\"'")]
     [InlineData("a\\b\n\t\0\u00a0é€😀\u2028", "'a\\\\b\\n\\t\\x00\\xa0é€😀\\u2028'")]
-    public void A_text_is_written_with_its_quotes(string text, string literal) =>
+    public void A_string_is_written_with_its_quotes(string text, string literal) =>
         Assert.Equal(literal, Literals.Of(text));
 
     [Fact]

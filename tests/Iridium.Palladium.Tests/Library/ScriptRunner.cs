@@ -5,7 +5,7 @@ using Iridium.Vm.Image;
 
 namespace Iridium.Palladium.Tests.Library;
 
-/// <summary>Runs a program to its end and gives what it has printed, or why it ended otherwise.</summary>
+/// <summary>Runs a program to its end, and returns its output or the reason why it failed.</summary>
 internal static class ScriptRunner
 {
     private const int Slices = 20_000;
@@ -33,13 +33,13 @@ internal static class ScriptRunner
         return $"{output}It does not end.";
     }
 
-    /// <summary>It is always the same moment in November 2023.</summary>
+    /// <summary>The clock is fixed at a time in November 2023.</summary>
     public static HostReply Answer(HostRequest request, int slice) => request.Kind switch
     {
         HostRequestKind.Argument when request.Index == 0 => new HostReply.Text("program.py"),
         HostRequestKind.Clock => new HostReply.Milliseconds(1_700_000_000_000),
         HostRequestKind.Random => new HostReply.Number(slice * 31_415_927),
-        // A sleep, which is over at once.
+        // A sleep, which completes at once.
         HostRequestKind.Function => new HostReply.Result(Vm.Values.Value.None),
         _ => new HostReply.End(),
     };

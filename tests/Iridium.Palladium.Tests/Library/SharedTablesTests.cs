@@ -4,11 +4,11 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tests.Library;
 
-/// <summary>All programs of a process have the same tables: what one could change there, the next would see.</summary>
+/// <summary>All programs of a process share these tables, so a change by one would be visible to the others.</summary>
 public sealed class SharedTablesTests
 {
     [Fact]
-    public void Nothing_that_can_be_changed_is_reached_from_them()
+    public void No_mutable_object_is_reachable_from_the_shared_tables()
     {
         StandardLibrary library = StandardLibrary.Instance;
         var members = library.Modules.Values.Concat(library.Members.Values).Append(library.BuiltIns).SelectMany(table => table);
@@ -16,7 +16,7 @@ public sealed class SharedTablesTests
         Assert.Empty(members.Where(member => !IsFixed(member.Value)).Select(member => $"{member.Key}: {member.Value}"));
     }
 
-    /// <summary>A kind of object counts as changeable until it is named here.</summary>
+    /// <summary>A type counts as mutable unless it is listed here.</summary>
     private static bool IsFixed(Value value) => value.Ref switch
     {
         not HeapObject => true,

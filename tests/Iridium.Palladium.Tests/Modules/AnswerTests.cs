@@ -4,8 +4,7 @@ using Iridium.Palladium.Tests.Library;
 namespace Iridium.Palladium.Tests.Modules;
 
 /// <summary>
-/// Expressions over the modules that are written in C#, each with CPython's answer below it. <c>Answers/answers.py</c>
-/// writes those.
+/// Expressions over the modules that are written in C#, each with CPython's result below it. <c>Answers/answers.py</c> generates the results.
 /// </summary>
 public sealed class AnswerTests
 {
@@ -25,11 +24,11 @@ public sealed class AnswerTests
 
     [Theory]
     [MemberData(nameof(Tables))]
-    public void A_module_answers_as_in_CPython(string table)
+    public void A_module_gives_the_results_of_CPython(string table)
     {
         string[] lines = File.ReadAllLines(Path.Combine(Folder, table + ".txt"));
         string[] expressions = [.. lines.Where(line => line.Length > 0 && line[0] is not (' ' or '#'))];
-        string[] answers =
+        string[] results =
             [.. lines.Where(line => line.StartsWith("    ", StringComparison.Ordinal)).Select(line => line[4..])];
         var program = new StringBuilder();
         // The first line says which modules are imported.
@@ -40,9 +39,9 @@ public sealed class AnswerTests
         var wrong = new StringBuilder();
         for (int index = 0; index < expressions.Length; index++)
         {
-            string answer = index < given.Length ? given[index] : "(nothing)";
-            if (answer != answers[index])
-                wrong.Append($"{expressions[index]}\n  CPython: {answers[index]}\n  here:    {answer}\n");
+            string result = index < given.Length ? given[index] : "(nothing)";
+            if (result != results[index])
+                wrong.Append($"{expressions[index]}\n  CPython: {results[index]}\n  here:    {result}\n");
         }
         Assert.True(wrong.Length == 0, wrong.ToString());
     }

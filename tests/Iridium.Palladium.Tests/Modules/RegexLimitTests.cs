@@ -4,11 +4,11 @@ using Iridium.Vm.Image;
 
 namespace Iridium.Palladium.Tests.Modules;
 
-/// <summary>What a pattern that was made to hang costs its host.</summary>
+/// <summary>The cost of catastrophic patterns is bounded.</summary>
 public sealed class RegexLimitTests
 {
     [Fact]
-    public void A_search_without_end_stops_with_its_slice()
+    public void An_endless_search_pauses_at_the_end_of_its_slice()
     {
         PythonScript script = PythonScript.Compile("import re\nre.fullmatch(r'(\\w+\\s?)+', 'w' * 60 + '!')\n");
         var machine = new Machine(Verifier.Verify(script.Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);

@@ -1,6 +1,6 @@
 namespace Iridium.Palladium.Tests.Names;
 
-/// <summary>Names that nobody defines are told before the run, which may never come to them.</summary>
+/// <summary>Undefined names are reported at compile time, even in code that may never run.</summary>
 public sealed class NameCheckTests
 {
     [Theory]
@@ -16,7 +16,7 @@ public sealed class NameCheckTests
     [InlineData("import sys\nif sys.version_info[0] == 2: text = unicode", "")]
     [InlineData("def outer():\n    def inner(): return value\n    value = 1\n    return inner", "")]
     [InlineData("(n := 3)\nprint(n)\nfor i in []: pass\nprint(i)\nwith open as f: pass\nimport os.path as p\nprint(f, p)", "")]
-    public void What_is_told(string source, string expected)
+    public void Undefined_names_are_reported(string source, string expected)
     {
         PythonScript script = PythonScript.Compile(source);
         Assert.Empty(script.Errors);

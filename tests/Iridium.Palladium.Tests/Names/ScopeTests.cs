@@ -3,11 +3,11 @@ using Iridium.Palladium.Names;
 
 namespace Iridium.Palladium.Tests.Names;
 
-/// <summary>Which name means what, where.</summary>
+/// <summary>Name resolution.</summary>
 public sealed class ScopeTests
 {
     [Fact]
-    public void A_function_has_locals_and_reads_what_is_around_it() => Check(
+    public void A_function_has_locals_and_reads_enclosing_scopes() => Check(
         """
         total = 0
         def add(number):
@@ -56,7 +56,7 @@ public sealed class ScopeTests
         """);
 
     [Fact]
-    public void A_comprehension_has_its_own_variables_in_the_frame_around_it() => Check(
+    public void A_comprehension_has_its_own_variables_in_the_enclosing_frame() => Check(
         """
         def f(rows):
             cells = [last := cell for row in rows for cell in row]
@@ -80,7 +80,7 @@ public sealed class ScopeTests
     }
 
     [Fact]
-    public void Type_parameters_belong_to_what_they_stand_at() => Check(
+    public void Type_parameters_are_scoped_to_their_definition() => Check(
         """
         class Stack[T]:
             items: list[T]
@@ -108,7 +108,7 @@ public sealed class ScopeTests
         foreach (string name in scope.Uses.Keys)
         {
             string place = LocationOf(scope, name);
-            // What is looked up by name stands together, each variable alone.
+            // Names that are looked up dynamically are grouped, and each variable is listed separately.
             if (groups.Count > 0 && place is "" or " global" && groups[^1].Place == place)
                 groups[^1] = ($"{groups[^1].Names}, {name}", place);
             else groups.Add((name, place));

@@ -1,4 +1,4 @@
-# Texts and bytes that are written and read like files.
+# Strings and bytes as in-memory files.
 import io
 
 out = io.StringIO()

@@ -1,4 +1,4 @@
-# Paths are texts; settings are the host's.
+# Paths are strings, and the host supplies the environment.
 import os
 import os.path
 

@@ -1,4 +1,4 @@
-# What a program learns of the machine, and how it ends.
+# Information about the interpreter, and exiting.
 import sys
 
 print(sys.version_info[:2], sys.version_info >= (3, 8), sys.version_info.major, sys.maxsize, sys.float_info.max)

@@ -50,7 +50,7 @@ for wrong in (lambda: Closable(), lambda: isinstance([], List[int]), lambda: Pla
         print(error)
 
 
-# What stands in brackets is kept.
+# Type arguments are kept.
 class Shelf[Item, *Sizes]:
     def first[Other: int](self, other: Other) -> Other:
         return other

@@ -8,7 +8,7 @@ namespace Iridium.Palladium.Tests.Snapshots;
 
 public sealed class MigrationTests(OtherProcess other) : IClassFixture<OtherProcess>
 {
-    /// <summary>Ours, and the project's samples that run by themselves. IRIDIUM_PROGRAMS names another folder.</summary>
+    /// <summary>The test programs, and the samples that need no host. IRIDIUM_PROGRAMS names another folder.</summary>
     private static readonly string Folder =
         Environment.GetEnvironmentVariable("IRIDIUM_PROGRAMS") ?? Path.Combine(AppContext.BaseDirectory, "Snapshots");
 
@@ -19,10 +19,10 @@ public sealed class MigrationTests(OtherProcess other) : IClassFixture<OtherProc
            select Path.GetRelativePath(Folder, file),
     ];
 
-    /// <summary>A machine that is never restored says what must come out of each instruction: the output, and the whole state.</summary>
+    /// <summary>A machine that is never restored gives the expected output and state after each instruction.</summary>
     [Theory]
     [MemberData(nameof(Programs))]
-    public void A_program_goes_on_in_another_process_after_every_instruction(string name)
+    public void A_program_resumes_in_another_process_after_every_instruction(string name)
     {
         string file = Path.Combine(Folder, name);
         PythonScript script = PythonScript.Compile(File.ReadAllText(file), Path.GetFileName(file));

@@ -7,8 +7,8 @@ using Iridium.Vm.Image;
 namespace Iridium.Palladium.Tests.Snapshots;
 
 /// <summary>
-/// This assembly, started as a program. It gets nothing but images and snapshots, so whatever a machine keeps in a static field, an
-/// address or a hash of .NET's is lost on the way.
+/// This assembly, started as a program. It receives only images and snapshots, so it exposes any state in static fields, addresses or .NET hash
+/// codes.
 /// </summary>
 public sealed class OtherProcess : IDisposable
 {
@@ -28,8 +28,8 @@ public sealed class OtherProcess : IDisposable
         _from = new BinaryReader(new BufferedStream(_process.StandardOutput.BaseStream));
     }
 
-    /// <summary>Runs an instruction, and answers if it asks the host.</summary>
-    /// <returns>What it has printed, and the snapshot behind it.</returns>
+    /// <summary>Runs one instruction, and replies if it makes a host request.</summary>
+    /// <returns>Its output, and the snapshot after it.</returns>
     public static (string Printed, byte[] Snapshot) Step(Machine machine)
     {
         List<VmEffect> effects = [];
@@ -39,7 +39,7 @@ public sealed class OtherProcess : IDisposable
         return (printed, Snapshot.Take(machine));
     }
 
-    /// <summary>The same over there, in a machine that is restored for it.</summary>
+    /// <summary>Runs one instruction in the other process, on a newly restored machine.</summary>
     public (string Printed, byte[] Snapshot) Step(byte[] image, byte[] snapshot)
     {
         Write(_to, image == _image ? [] : image);

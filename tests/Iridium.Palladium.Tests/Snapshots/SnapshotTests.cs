@@ -7,7 +7,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tests.Snapshots;
 
-/// <summary>Programs that are stored in the middle of whatever they do, and go on in another machine.</summary>
+/// <summary>Programs that are snapshotted at any point, and resume in another machine.</summary>
 public sealed class SnapshotTests
 {
     private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "Snapshots", "Programs");
@@ -29,7 +29,7 @@ public sealed class SnapshotTests
         }
     }
 
-    /// <summary>Whoever makes a type for the library has to list it, also if it has no members.</summary>
+    /// <summary>Every library type must be listed, even if it has no members.</summary>
     [Fact]
     public void A_snapshot_can_name_every_type_of_the_library()
     {
@@ -54,11 +54,11 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void A_value_that_cannot_be_written_does_not_keep_an_error_from_being_told() =>
+    public void A_value_that_cannot_be_printed_does_not_prevent_an_error_from_being_reported() =>
         Assert.Contains("huge = <int>", PythonTraceback.Of(Run("huge = 10 ** 5000\nhuge + ''")));
 
     [Fact]
-    public void An_image_with_two_globals_of_one_name_is_refused()
+    public void An_image_with_two_globals_of_one_name_is_rejected()
     {
         string image = Encoding.Latin1.GetString(PythonScript.Compile("twin1 = twin2 = 0").Image!);
         byte[] changed = Encoding.Latin1.GetBytes(image.Replace("twin2", "twin1"));
@@ -69,7 +69,7 @@ public sealed class SnapshotTests
     /// <summary>IRIDIUM_FUZZ raises the number of snapshots.</summary>
     [Theory]
     [MemberData(nameof(Programs))]
-    public void Bytes_that_were_changed_are_no_snapshot_or_a_state_that_can_run(string name)
+    public void A_corrupt_snapshot_is_rejected_or_can_run(string name)
     {
         int rounds = int.TryParse(Environment.GetEnvironmentVariable("IRIDIUM_FUZZ"), out int asked) ? asked : 2000;
         VerifiedImage image = Compile(name);

@@ -4,13 +4,13 @@ using Iridium.Vm.Image;
 
 namespace Iridium.Palladium.Tests.Syntax;
 
-/// <summary>No source harms the compiler, whatever somebody put into it.</summary>
+/// <summary>No source can crash or hang the compiler.</summary>
 public sealed class HostileSourceTests
 {
-    /// <summary>The smallest stack that a thread has on the systems that .NET runs on is larger.</summary>
+    /// <summary>Smaller than a thread's stack on any system that .NET supports.</summary>
     private const int StackBytes = 512 << 10;
 
-    /// <summary>What is repeated, what stands behind that, and how often the end is repeated.</summary>
+    /// <summary>The repeated prefix, the middle, and the repeated suffix.</summary>
     public static TheoryData<string, string, string> Deep => new()
     {
         { "(", "1", ")" }, { "[", "1", "]" }, { "{1:", "1", "}" }, { "f(", "1", ")" }, { "f'{", "1", "}'" },
@@ -24,13 +24,13 @@ public sealed class HostileSourceTests
 
     [Theory]
     [MemberData(nameof(Deep))]
-    public void However_deep_a_source_is_it_gets_an_answer(string opening, string middle, string closing)
+    public void A_source_of_any_depth_compiles_or_gets_an_error(string opening, string middle, string closing)
     {
         foreach (int depth in (int[])[90, 199, 990, 50_000])
         {
             string source = string.Concat(Enumerable.Repeat(opening, depth)) + middle +
                 string.Concat(Enumerable.Repeat(closing, depth));
-            // A stack overflow would end the test run, which nobody could overlook.
+            // A stack overflow would end the test run, so it cannot go unnoticed.
             var thread = new Thread(() => Sources.ErrorsOf(source), StackBytes);
             thread.Start();
             thread.Join();
@@ -40,7 +40,7 @@ public sealed class HostileSourceTests
     [Theory]
     [InlineData("total = ", "(", "too many nested parentheses")]
     [InlineData("total = 1", " + 1", "too deeply nested: assign parts of this expression to variables")]
-    public void What_is_too_deep_is_named(string start, string repeated, string message)
+    public void Excessive_nesting_is_named_in_the_error(string start, string repeated, string message)
     {
         Sources.Read(start + string.Concat(Enumerable.Repeat(repeated, 50_000)), "demo.py", out SourceError[] errors);
         Assert.Equal(message, Assert.Single(errors).Message);
@@ -51,11 +51,11 @@ public sealed class HostileSourceTests
     [InlineData("{*a: 1}")]
     [InlineData("a[*b:]")]
     [InlineData("match *a:\n    case _: pass")]
-    public void What_mutation_has_found_is_an_error(string source) => Assert.NotEmpty(Sources.ErrorsOf(source));
+    public void Sources_that_mutation_has_found_are_errors(string source) => Assert.NotEmpty(Sources.ErrorsOf(source));
 
     /// <summary>IRIDIUM_SOURCES raises the number of sources.</summary>
     [Fact]
-    public void Mutated_sources_never_throw_and_what_is_made_of_them_can_run()
+    public void Mutated_sources_never_throw_and_their_images_can_run()
     {
         string? asked = Environment.GetEnvironmentVariable("IRIDIUM_SOURCES");
         int count = asked is null ? 3_000 : int.Parse(asked);

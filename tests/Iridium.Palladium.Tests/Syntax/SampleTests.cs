@@ -1,6 +1,6 @@
 namespace Iridium.Palladium.Tests.Syntax;
 
-/// <summary>Whole programs are read without a word.</summary>
+/// <summary>Whole programs parse without errors.</summary>
 public sealed class SampleTests
 {
     public static TheoryData<string> Names =>

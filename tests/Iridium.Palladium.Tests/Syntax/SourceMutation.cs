@@ -1,6 +1,6 @@
 namespace Iridium.Palladium.Tests.Syntax;
 
-/// <summary>Sources that were right before something was done to them.</summary>
+/// <summary>Mutations of valid sources.</summary>
 internal static class SourceMutation
 {
     private static readonly string[] Pieces =
@@ -12,7 +12,7 @@ internal static class SourceMutation
         "\ud800", "\0", "\r",
     ];
 
-    /// <summary>Some lines of a sample, with a few pieces lost, doubled, moved or put in.</summary>
+    /// <summary>Returns some lines of a sample, with a few tokens deleted, duplicated, moved or inserted.</summary>
     public static string Of(string[] samples, Random random)
     {
         string[] lines = samples[random.Next(samples.Length)].Split('\n');

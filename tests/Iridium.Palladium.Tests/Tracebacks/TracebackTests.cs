@@ -4,7 +4,7 @@ using Iridium.Vm.Image;
 
 namespace Iridium.Palladium.Tests.Tracebacks;
 
-/// <summary>What people read when a program of theirs has failed.</summary>
+/// <summary>The tracebacks of failed programs.</summary>
 public sealed class TracebackTests
 {
     [Fact]
@@ -25,7 +25,7 @@ public sealed class TracebackTests
         """);
 
     [Fact]
-    public void Exceptions_that_led_to_it_follow() => AssertTraceback(
+    public void Chained_exceptions_are_shown() => AssertTraceback(
         """
         def read(text):
             try:
@@ -80,7 +80,7 @@ public sealed class TracebackTests
         Assert.Equal(message, Fail(source).Message);
 
     [Fact]
-    public void Values_are_short_and_no_code_of_the_program_writes_them()
+    public void Values_are_shortened_without_running_the_programs_code()
     {
         string traceback = Fail("""
             class Cart:

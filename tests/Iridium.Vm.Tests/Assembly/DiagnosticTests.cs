@@ -2,7 +2,7 @@ using Iridium.Vm.Assembly;
 
 namespace Iridium.Vm.Tests.Assembly;
 
-/// <summary>What people read when their source is wrong.</summary>
+/// <summary>The assembler's error messages.</summary>
 public sealed class DiagnosticTests
 {
     private static Diagnostic Single(string source) =>
@@ -57,7 +57,7 @@ public sealed class DiagnosticTests
     [InlineData("load $1 # 5", DiagnosticKind.Syntax, 9, "a number: #12")]
     [InlineData("load $1 #12ab", DiagnosticKind.Syntax, 10, null)]
     [InlineData(".byte #1", DiagnosticKind.Operand, 1, null)]
-    public void Each_error_has_its_place_and_its_hint(string code, DiagnosticKind kind, int column, string? hint)
+    public void Each_error_has_its_position_and_its_hint(string code, DiagnosticKind kind, int column, string? hint)
     {
         Diagnostic diagnostic = InCode(code);
         Assert.Equal((kind, column, hint), (diagnostic.Kind, diagnostic.Column, diagnostic.Hint));
@@ -109,7 +109,7 @@ public sealed class DiagnosticTests
     }
 
     [Fact]
-    public void A_source_that_is_no_text_gives_errors_and_nothing_worse()
+    public void Binary_input_causes_only_errors()
     {
         var random = new Random(1);
         for (int round = 0; round < 300; round++)

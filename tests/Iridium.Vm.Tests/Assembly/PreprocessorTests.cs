@@ -14,7 +14,7 @@ public sealed class PreprocessorTests
     private static IncludedSource? Resolve(string path, string includedBy) =>
         Sources.TryGetValue(path, out string? text) ? new IncludedSource(path, text) : null;
 
-    /// <summary>Macros, each of which uses the one before it twice.</summary>
+    /// <summary>Returns macros, each of which expands the previous one twice.</summary>
     private static readonly string Doubling = ".macro m0x\n nop\n.endmacro\n" + string.Concat(
         Enumerable.Range(1, 40).Select(level => $".macro m{level}x\n m{level - 1}x m{level - 1}x\n.endmacro\n"));
 
@@ -24,7 +24,7 @@ public sealed class PreprocessorTests
     private static Diagnostic Single(string source) => Assert.Single(Assemble(source).Diagnostics);
 
     [Fact]
-    public void An_included_source_stands_where_its_directive_stood()
+    public void An_included_source_replaces_its_directive()
     {
         AssemblyResult included = Assemble(".include 'lib/print.iasm' .data t: .asciiz 'x' .code say @t hlt");
         AssemblyResult written = Assemble(".data t: .asciiz 'x' .code prts @t hlt");
@@ -50,7 +50,7 @@ public sealed class PreprocessorTests
     [InlineData(".data .code .macro a\n a\n.endmacro a", DiagnosticKind.Macro)]
     [InlineData(".data .code .macro a\n.endmacro .macro a\n.endmacro", DiagnosticKind.SymbolAlreadyDeclared)]
     [InlineData(".data .code .macro count\n.endmacro\ncoutn", DiagnosticKind.UnknownInstruction)]
-    public void What_goes_wrong_has_a_name(string source, DiagnosticKind kind) =>
+    public void Each_failure_has_a_named_error(string source, DiagnosticKind kind) =>
         Assert.Equal(kind, Single(source).Kind);
 
     [Theory]
@@ -76,7 +76,7 @@ public sealed class PreprocessorTests
         Assert.Single(Assembler.Assemble(".data .code .include 'x'").Diagnostics).Kind);
 
     [Fact]
-    public void A_constant_that_needs_itself_is_an_error() => Assert.Equal(DiagnosticKind.Syntax,
+    public void A_constant_that_depends_on_itself_is_an_error() => Assert.Equal(DiagnosticKind.Syntax,
         Single(".data .code .equ A #B\n.equ B #A\ncloop #A").Kind);
 
     [Theory]
@@ -100,7 +100,7 @@ public sealed class PreprocessorTests
             " .equ A3000 #1",
     ];
 
-    /// <summary>What nests too deeply must end as an error, not as the end of the process.</summary>
+    /// <summary>Deep nesting must cause an error, not a stack overflow.</summary>
     [Theory]
     [MemberData(nameof(Deep))]
     public void Depth_is_an_error(string code)

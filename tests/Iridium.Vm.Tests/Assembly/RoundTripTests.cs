@@ -6,12 +6,12 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Tests.Assembly;
 
-/// <summary>Text and bytes say the same, in both directions.</summary>
+/// <summary>Assembling and disassembling are inverses.</summary>
 public sealed class RoundTripTests
 {
     private static readonly Gen<byte[]> AnyBytes = Gen.Choose(0, 255).Select(value => (byte)value).ArrayOf();
 
-    /// <summary>Mostly real instructions, with operands that often fit.</summary>
+    /// <summary>Mostly valid instructions, with operands that are often in range.</summary>
     private static readonly Gen<byte[]> LikelyWord =
         from row in Gen.Elements(InstructionSet.Table.Where(row => row.Version < 2).ToArray())
         from a in Gen.Choose(0, 40)
@@ -41,7 +41,7 @@ public sealed class RoundTripTests
     }
 
     [Fact]
-    public void Any_text_survives_as_data()
+    public void Any_string_survives_as_data()
     {
         Check.One(Config.QuickThrowOnFailure.WithMaxTest(500), Prop.ForAll(AnyBytes.ToArbitrary(), data =>
         {
@@ -51,7 +51,7 @@ public sealed class RoundTripTests
         }));
     }
 
-    /// <summary>Every row of the table: written as text, assembled, disassembled, assembled again.</summary>
+    /// <summary>Every row of the table is assembled, disassembled and assembled again.</summary>
     [Fact]
     public void Every_instruction_can_be_written_and_read()
     {
@@ -91,10 +91,10 @@ public sealed class RoundTripTests
     [InlineData(".data .code move $0 $1", "MOVE is a value instruction")]
     [InlineData(".version #2 .data .code hlt", "HLT is no value instruction")]
     [InlineData(".version #2 .data .code top: jump @top", "JUMP counts instructions from the start of its function")]
-    public void Value_instructions_keep_to_themselves(string source, string message) =>
+    public void Value_instructions_cannot_be_mixed_with_others(string source, string message) =>
         Assert.Equal(message, Assert.Single(Assembler.Assemble(source).Diagnostics).Message);
 
     [Fact]
-    public void The_target_of_a_value_instruction_can_be_worked_out_from_labels() => Assert.Equal<byte?>(
+    public void The_target_of_a_value_instruction_can_be_computed_from_labels() => Assert.Equal<byte?>(
         1, Assembler.Assemble(".version #2 .data .code start: int $0 #1 top: jump #((@top - @start) / 8)").Image?[^1]);
 }

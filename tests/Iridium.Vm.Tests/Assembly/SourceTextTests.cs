@@ -3,7 +3,7 @@ using Iridium.Vm.Assembly;
 
 namespace Iridium.Vm.Tests.Assembly;
 
-/// <summary>Sources as editors and systems write them.</summary>
+/// <summary>Encodings and line endings of source files.</summary>
 public sealed class SourceTextTests
 {
     private const string Source = ".data\ntext: .asciiz 'é漢'   ; ein Wörtchen\n.code\n    prts @text\n    hlt\n";
@@ -19,7 +19,7 @@ public sealed class SourceTextTests
 
     [Theory]
     [MemberData(nameof(SameSources))]
-    public void Line_ends_marks_and_a_first_line_for_the_system_change_nothing(string source)
+    public void Line_endings_byte_order_marks_and_a_shebang_change_nothing(string source)
     {
         AssemblyResult result = Assembler.Assemble(Encoding.UTF8.GetBytes(source), "demo.iasm");
         Assert.True(result.Succeeded, result.ErrorText());
@@ -30,7 +30,7 @@ public sealed class SourceTextTests
     [InlineData("\r")]
     [InlineData("\r\n")]
     [InlineData("\n")]
-    public void An_error_names_its_line_whatever_ends_lines(string lineEnd)
+    public void An_error_names_its_line_with_any_line_ending(string lineEnd)
     {
         string source = string.Join(lineEnd, "#!/usr/bin/env iridium", ".data ; x", ".code", "inc $99", "hlt");
         Diagnostic diagnostic = Assert.Single(Assembler.Assemble(source).Diagnostics);
@@ -61,7 +61,7 @@ public sealed class SourceTextTests
     }
 
     [Fact]
-    public void The_caret_stands_below_the_first_wrong_byte() => Assert.Equal(
+    public void The_caret_is_below_the_first_invalid_byte() => Assert.Equal(
         """
         demo.iasm:2:4: error: this line is not UTF-8 text
           2 | caf? und mehr
@@ -80,15 +80,15 @@ public sealed class SourceTextTests
     }
 
     [Fact]
-    public void A_file_that_is_no_text_at_all_says_so()
+    public void A_binary_file_is_reported_as_such()
     {
         Diagnostic diagnostic = Assert.Single(Assembler.Assemble([0x7F, 0x45, 0x4C, 0x46, 2, 1, 1, 0, 0]).Diagnostics);
         Assert.Equal("the file is neither a source nor an Iridium image", diagnostic.Hint);
     }
 
-    /// <summary>Errors in one endless line must not take the memory of as many lines.</summary>
+    /// <summary>Many errors in one very long line must not each keep a copy of it.</summary>
     [Fact]
-    public void Errors_without_number_in_one_line_are_cut()
+    public void Errors_in_one_line_are_limited_in_number()
     {
         AssemblyResult result = Assembler.Assemble(string.Concat(Enumerable.Repeat("junk ! ", 30_000)));
         Assert.InRange(result.Diagnostics.Length, 1, 1000);

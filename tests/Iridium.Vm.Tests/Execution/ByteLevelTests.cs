@@ -4,7 +4,7 @@ using Iridium.Vm.Image;
 
 namespace Iridium.Vm.Tests.Execution;
 
-/// <summary>What single instructions do, given as bytes.</summary>
+/// <summary>The effects of single instructions, given as bytes.</summary>
 public sealed class ByteLevelTests
 {
     private static Machine Of(params byte[] code) => new(VerifiedImage.FromCode(code));

@@ -69,7 +69,7 @@ public sealed class DebuggerTests
     }
 
     [Fact]
-    public void The_listing_shows_where_it_stands()
+    public void The_listing_marks_the_current_instruction()
     {
         _debugger.AddBreakpoint(_machine, 80);
         Run();
@@ -87,7 +87,7 @@ public sealed class DebuggerTests
     }
 
     [Fact]
-    public void A_crash_report_says_what_where_and_with_what()
+    public void A_crash_report_has_the_fault_its_location_and_the_state()
     {
         Interpreter.Instance.Run(_machine, 1000, []);
         var started = new DateTimeOffset(2026, 11, 21, 4, 0, 0, TimeSpan.Zero);
@@ -110,12 +110,12 @@ public sealed class DebuggerTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void Watched_or_not_a_program_does_the_same(string name)
+    public void A_program_behaves_the_same_under_the_debugger(string name)
     {
         GoldenProgram program = GoldenProgram.All.Single(candidate => candidate.Name == name);
-        // What takes half a million instructions to overflow would take minutes with a trace.
+        // A program that overflows only after half a million instructions would take minutes with a trace.
         if (program.Limits == Limits.Default && name.StartsWith("fault/") && name.Contains("overflow")) return;
         var machine = new Machine(program.Assemble(), program.Limits);
-        program.Check(machine, GoldenProgram.Run(_debugger, machine, 7, program.Answers));
+        program.Check(machine, GoldenProgram.Run(_debugger, machine, 7, program.Replies));
     }
 }

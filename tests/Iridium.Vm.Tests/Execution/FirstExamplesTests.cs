@@ -4,7 +4,7 @@ using Iridium.Vm.Image;
 
 namespace Iridium.Vm.Tests.Execution;
 
-/// <summary>The language's first five programs and what they leave behind.</summary>
+/// <summary>The tutorial's five example programs, and their results.</summary>
 public sealed class FirstExamplesTests
 {
     [Theory]
@@ -15,7 +15,7 @@ public sealed class FirstExamplesTests
     [InlineData("load $0 #4 \n load $1 #3 \n mul $1 $0 $2 \n load $0 #1 \n sub $2 $0 $1", 2, 12, 1)]
     [InlineData("load $0 #4 \n load $1 #3 \n mul $1 $0 $2 \n load $0 #1 \n sub $2 $0 $1", 1, 11, 1)]
     [InlineData("hlt", 0, 0, 0)]
-    public void It_leaves_this_behind(string code, int register, int value, int stopCode)
+    public void Each_example_has_its_expected_result(string code, int register, int value, int stopCode)
     {
         AssemblyResult assembled = Assembler.Assemble(".data\n.code\n" + code);
         Assert.True(assembled.Succeeded, assembled.ErrorText());
@@ -29,7 +29,7 @@ public sealed class FirstExamplesTests
     }
 
     [Fact]
-    public void Sizes_are_what_they_always_were()
+    public void Image_sizes_match_the_original()
     {
         byte[] image = Assembler.Assemble(
             ".data\n.code\nload $0 #100\nload $1 #1\nload $2 #0\ntest: inc $0\nneq $0 $2\njmpe @test\nhlt").Image!;

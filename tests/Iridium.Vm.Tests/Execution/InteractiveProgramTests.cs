@@ -7,7 +7,7 @@ using Iridium.Vm.Jit;
 
 namespace Iridium.Vm.Tests.Execution;
 
-/// <summary>The program behind a prompt.</summary>
+/// <summary>The incrementally built program of a prompt.</summary>
 public sealed class InteractiveProgramTests
 {
     private readonly InteractiveProgram _program = new();
@@ -22,7 +22,7 @@ public sealed class InteractiveProgramTests
     }
 
     [Fact]
-    public void Each_line_runs_at_once_and_the_machine_lives_on()
+    public void Each_line_runs_at_once_and_the_machine_keeps_its_state()
     {
         Assert.Equal(Stop.RanOff, Type("load $0 #20").Stop);
         Type("inc $0");
@@ -50,7 +50,7 @@ public sealed class InteractiveProgramTests
     }
 
     [Fact]
-    public void Texts_can_be_declared_and_printed()
+    public void Strings_can_be_declared_and_printed()
     {
         Type("hello: .asciiz 'Hello'");
         Type("prts @hello");
@@ -114,7 +114,7 @@ public sealed class InteractiveProgramTests
     [InlineData("f: push $0\ngoto @f", Fault.StackOverflow)]
     [InlineData("load $1 #1000000\nf: aloc $1\ngoto @f", Fault.HeapLimit)]
     [InlineData("inc $0\ncall @f\nf: enter #1000\ndiv $0 $1 $2", Fault.DivideByZero)]
-    public void A_program_finds_nothing_of_the_one_that_crashed_before(string code, Fault fault)
+    public void A_program_inherits_nothing_from_one_that_crashed(string code, Fault fault)
     {
         Assert.Equal(fault, Type(".data\n.code\n" + code).Fault);
         Assert.Equal(Stop.Halted, Type(Good).Stop);
@@ -136,7 +136,7 @@ public sealed class InteractiveProgramTests
     }
 
     [Fact]
-    public void Lines_build_on_one_another_even_after_a_slip()
+    public void Lines_build_on_one_another_even_after_an_error()
     {
         Type("load $1 #8 push $1 setm $1 $1");
         Assert.Equal(Fault.DivideByZero, Type("div $0 $2 $3").Fault);
@@ -157,7 +157,7 @@ public sealed class InteractiveProgramTests
     }
 
     [Fact]
-    public void Each_run_may_print_as_much_as_the_limit_says()
+    public void The_output_limit_applies_to_each_run()
     {
         var program = new InteractiveProgram(Limits.Default with { OutputBytes = 3 });
         foreach (string line in new[] { "t: .asciiz 'abc'\nprts @t", "prts @t", "prts @t" })
@@ -192,7 +192,7 @@ public sealed class InteractiveProgramTests
         Assert.Equal(1, machine.Registers[0]);
     }
 
-    /// <summary>Hot loops over code that keeps growing: compiled code never knows half of a line.</summary>
+    /// <summary>Hot loops in a growing program: compiled code must never see a partly added line.</summary>
     [Fact]
     public void Lines_run_the_same_when_they_are_compiled()
     {
@@ -226,7 +226,7 @@ public sealed class InteractiveProgramTests
     }
 
     [Fact]
-    public void An_endless_line_can_be_left_for_the_next_one()
+    public void An_endless_line_can_be_abandoned_for_the_next_one()
     {
         _program.Append("again: eq $0 $0 djmpe @again");
         Assert.Equal(Stop.OutOfFuel, Interpreter.Instance.Run(_program.Machine, 1000, _effects).Stop);

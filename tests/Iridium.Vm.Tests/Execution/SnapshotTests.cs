@@ -8,15 +8,12 @@ namespace Iridium.Vm.Tests.Execution;
 
 public sealed class SnapshotTests
 {
-    /// <summary>Programs that run for ever or nearly so are saved at each of their first instructions only.</summary>
-    private const int MostSteps = 2_000;
+    /// <summary>Programs that run very long are snapshotted only at each of their first instructions.</summary>
+    private const int MaxSteps = 2_000;
 
     public static TheoryData<string> Names => [.. GoldenProgram.All.Select(program => program.Name)];
 
-    /// <summary>
-    /// After each instruction the machine is saved and restored, and the restored one goes on: so every state in
-    /// between must come back whole, or the end would differ.
-    /// </summary>
+    /// <summary>The machine is snapshotted and restored after each instruction, so any state that a snapshot loses changes the result.</summary>
     [Theory]
     [MemberData(nameof(Names))]
     public void A_program_survives_being_saved_after_every_instruction(string name)
@@ -25,25 +22,25 @@ public sealed class SnapshotTests
         VerifiedImage image = program.Assemble();
         var machine = new Machine(image, program.Limits) { Id = new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11) };
         var effects = new List<VmEffect>();
-        var answers = new Queue<HostReply>(program.Answers);
-        for (int step = 0; step < MostSteps && !machine.State.Ended; step++)
+        var replies = new Queue<HostReply>(program.Replies);
+        for (int step = 0; step < MaxSteps && !machine.State.Ended; step++)
         {
             if (Interpreter.Step(machine, 1, effects).Stop == Stop.Waiting)
             {
                 machine = Through(machine, image, program.Limits);
-                machine.Reply(answers.Dequeue());
+                machine.Reply(replies.Dequeue());
             }
             machine = Through(machine, image, program.Limits);
         }
         if (!machine.State.Ended)
-            effects.AddRange(GoldenProgram.Run(Interpreter.Instance, machine, 100_000, answers));
+            effects.AddRange(GoldenProgram.Run(Interpreter.Instance, machine, 100_000, replies));
         program.Check(machine, effects);
     }
 
-    /// <summary>Saved by one engine, gone on by the next, in turn; the fuel of 1 ends each slice where one may end.</summary>
+    /// <summary>The engines take turns, each resuming the other's snapshot. A fuel of 1 ends each slice at the first possible point.</summary>
     [Theory]
     [MemberData(nameof(Names))]
-    public void A_program_goes_on_in_another_engine_wherever_it_was_saved(string name)
+    public void A_program_resumes_in_another_engine_from_any_snapshot(string name)
     {
         GoldenProgram program = GoldenProgram.All.Single(candidate => candidate.Name == name);
         VerifiedImage image = program.Assemble();
@@ -51,15 +48,15 @@ public sealed class SnapshotTests
         IEngine[] engines = [new JitEngine(), new Debugger(), Interpreter.Instance];
         var machine = new Machine(image, program.Limits);
         var effects = new List<VmEffect>();
-        var answers = new Queue<HostReply>(program.Answers);
-        for (int slice = 0; slice < MostSteps && !machine.State.Ended; slice++)
+        var replies = new Queue<HostReply>(program.Replies);
+        for (int slice = 0; slice < MaxSteps && !machine.State.Ended; slice++)
         {
             engines[slice % engines.Length].Run(machine, 1, effects);
             machine = Through(machine, image, program.Limits);
-            if (machine.PendingRequest is not null) machine.Reply(answers.Dequeue());
+            if (machine.PendingRequest is not null) machine.Reply(replies.Dequeue());
         }
         if (!machine.State.Ended)
-            effects.AddRange(GoldenProgram.Run(engines[0], machine, 100_000, answers));
+            effects.AddRange(GoldenProgram.Run(engines[0], machine, 100_000, replies));
         program.Check(machine, effects);
     }
 
@@ -92,7 +89,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public void What_is_wrong_with_a_snapshot_has_a_name()
+    public void An_invalid_snapshot_has_a_named_error()
     {
         byte[] saved = Saved();
         Assert.Equal(SnapshotError.None, RejectOf(saved));

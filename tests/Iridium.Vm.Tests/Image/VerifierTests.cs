@@ -28,7 +28,7 @@ public sealed class VerifierTests
     }
 
     [Fact]
-    public void Each_part_of_the_header_is_judged()
+    public void Each_part_of_the_header_is_verified()
     {
         Assert.Equal(ImageErrorKind.Magic, Reason([]));
         Assert.Equal(ImageErrorKind.Magic, Reason([1, 2, 3]));
@@ -60,7 +60,7 @@ public sealed class VerifierTests
     [InlineData(ImageErrorKind.Target, 61, 0, 0, 64)]
     [InlineData(ImageErrorKind.String, 21, 0, 0, 0)]
     [InlineData(ImageErrorKind.TruncatedInstruction, 51, 0, 0, 0)]
-    public void Version_1_must_be_free_of_flaws_and_version_0_keeps_its_meaning(ImageErrorKind reason,
+    public void Version_1_must_be_free_of_defects_and_version_0_keeps_its_meaning(ImageErrorKind reason,
         params int[] word)
     {
         byte[] code = [.. word.Select(part => (byte)part)];
@@ -84,11 +84,9 @@ public sealed class VerifierTests
         Assert.Equal(ImageErrorKind.Target, Reason(image));
     }
 
-    /// <summary>
-    /// Whatever is admitted ends in a named way, whatever its bytes. IRIDIUM_FUZZ raises the number of images.
-    /// </summary>
+    /// <summary>Any image that passes verification ends with a defined result. IRIDIUM_FUZZ raises the number of images.</summary>
     [Fact]
-    public void What_is_admitted_never_throws()
+    public void A_verified_image_never_throws()
     {
         int rounds = int.TryParse(Environment.GetEnvironmentVariable("IRIDIUM_FUZZ"), out int asked) ? asked : 20_000;
         var random = new Random(20_261);
@@ -102,14 +100,14 @@ public sealed class VerifierTests
             for (int slice = 0; slice < 4 && !machine.State.Ended; slice++)
             {
                 RunResult result = Interpreter.Instance.Run(machine, 200, effects);
-                if (result.Stop == Stop.Waiting) machine.Reply(AnyAnswer(machine.PendingRequest!.Value, random));
+                if (result.Stop == Stop.Waiting) machine.Reply(AnyReply(machine.PendingRequest!.Value, random));
             }
             Assert.True(Enum.IsDefined(machine.State.Fault), $"round {round}");
             effects.Clear();
         }
     }
 
-    internal static HostReply AnyAnswer(HostRequest request, Random random) => request.Kind switch
+    internal static HostReply AnyReply(HostRequest request, Random random) => request.Kind switch
     {
         HostRequestKind.Clock => new HostReply.Milliseconds(random.NextDouble()),
         HostRequestKind.Random => new HostReply.Number(random.Next()),
@@ -121,7 +119,7 @@ public sealed class VerifierTests
     {
         byte[] code = new byte[4 * random.Next(1, 40)];
         random.NextBytes(code);
-        // Mostly opcodes and registers that exist, or nothing but the first instruction would be tested.
+        // Mostly valid opcodes and registers; otherwise only the first instruction would be tested.
         for (int at = 0; at < code.Length; at += 4)
         {
             code[at] %= 101;

@@ -7,12 +7,12 @@ using Iridium.Vm.Tests.Image;
 
 namespace Iridium.Vm.Tests.Jit;
 
-/// <summary>Runs one image on both engines with the same cuts, and says where they first differ.</summary>
+/// <summary>Runs one image on both engines with the same slices, and reports where they first differ.</summary>
 internal static class EngineDifference
 {
     private static readonly JitEngine Engine = new(hotFuel: int.MaxValue);
 
-    /// <returns>Null if they agree to the end, or for as long as was looked.</returns>
+    /// <returns>Null if no difference was found.</returns>
     public static string? Of(VerifiedImage image, Limits limits, Random random, int slices = 60)
     {
         JitEngine.CompileAll(image, speculates: random.Next(4) > 0);
@@ -22,7 +22,7 @@ internal static class EngineDifference
         var actualEffects = new List<VmEffect>();
         if (random.Next(4) == 0)
         {
-            // No load in the program shows this constant.
+            // No load instruction in the program has this constant.
             (int register, int value) = (random.Next(31), random.Next(-3, 90));
             expected.SetRegister(register, value);
             actual.SetRegister(register, value);
@@ -41,9 +41,9 @@ internal static class EngineDifference
                 return $"slice {slice}: {expected.PendingRequest} and {actual.PendingRequest}";
             if (!expectedEffects.SequenceEqual(actualEffects)) return $"slice {slice}: other effects";
             if (expected.PendingRequest is not { } request) continue;
-            HostReply answer = VerifierTests.AnyAnswer(request, random);
-            expected.Reply(answer);
-            actual.Reply(answer);
+            HostReply reply = VerifierTests.AnyReply(request, random);
+            expected.Reply(reply);
+            actual.Reply(reply);
         }
         return null;
     }

@@ -9,8 +9,8 @@ using Iridium.Vm.Tests.Programs;
 namespace Iridium.Vm.Tests.Jit;
 
 /// <summary>
-/// The interpreter is the reference implementation: compiled code does the same, to the last bit, however the run is
-/// sliced. IRIDIUM_DIFFERENCES raises the number of programs, IRIDIUM_SEED repeats one of them, or says where to begin.
+/// The interpreter is the reference implementation, and compiled code must match it exactly, however the run is sliced. IRIDIUM_DIFFERENCES raises
+/// the number of programs, and IRIDIUM_SEED repeats one or sets the first.
 /// </summary>
 public sealed class EngineDifferenceTests
 {
@@ -38,7 +38,7 @@ public sealed class EngineDifferenceTests
     }
 
     [Fact]
-    public void Images_of_noise_run_the_same_on_both_engines()
+    public void Random_images_run_the_same_on_both_engines()
     {
         int rounds = Asked("IRIDIUM_DIFFERENCES", 3_000);
         byte[][] seeds = [.. GoldenProgram.All.Select(program => program.Assemble().ToBytes())];
@@ -58,12 +58,12 @@ public sealed class EngineDifferenceTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void Golden_programs_do_what_they_say_compiled(string name)
+    public void Golden_programs_meet_their_expectations_when_compiled(string name)
     {
         GoldenProgram program = GoldenProgram.All.Single(candidate => candidate.Name == name);
         VerifiedImage image = program.Assemble();
         JitEngine.CompileAll(image);
         var machine = new Machine(image, program.Limits);
-        program.Check(machine, GoldenProgram.Run(new JitEngine(), machine, 1000, program.Answers));
+        program.Check(machine, GoldenProgram.Run(new JitEngine(), machine, 1000, program.Replies));
     }
 }

@@ -33,7 +33,7 @@ public sealed class JitEngineTests
     }
 
     [Fact]
-    public void Where_no_code_can_be_made_the_interpreter_serves_alone()
+    public void The_interpreter_runs_alone_where_code_cannot_be_generated()
     {
         VerifiedImage image = Image(Loop);
         var later = new Queue<Action>();
@@ -57,7 +57,7 @@ public sealed class JitEngineTests
     }
 
     [Fact]
-    public void A_program_of_many_regions_is_cut_where_few_jumps_cross()
+    public void A_program_is_split_into_regions_where_few_jumps_cross()
     {
         // Each part is a loop of ten words.
         string code = string.Concat(Enumerable.Range(0, 300).Select(part =>
@@ -76,7 +76,7 @@ public sealed class JitEngineTests
     }
 
     [Fact]
-    public void A_number_whose_halves_lie_in_two_regions_is_loaded_whole()
+    public void A_constant_whose_halves_are_in_two_regions_is_loaded_correctly()
     {
         string nops = string.Concat(Enumerable.Repeat("nop\n", 397));
         VerifiedImage image = Image($"load $2 #50\nagain: add $5 $6 $7\n{nops}load $5 #70000\n" +
@@ -110,9 +110,9 @@ public sealed class JitEngineTests
     }
 
     [Fact]
-    public void A_register_that_the_host_sets_is_guessed_wrong_only_for_a_while()
+    public void A_register_that_the_host_sets_is_not_speculated_on_for_long()
     {
-        // Nothing here writes $1, so it is taken for 0 until that has been wrong too often.
+        // Nothing here writes $1, so the JIT speculates that it is 0 until that guard has failed too often.
         VerifiedImage image = Image("again: inc $0\nneq $0 $1\ndjmpe @again\nhlt");
         var later = new Queue<Action>();
         var engine = new JitEngine(later.Enqueue, hotFuel: 1);
@@ -129,8 +129,8 @@ public sealed class JitEngineTests
     }
 
     /// <summary>
-    /// Every instruction of the table, with operands that are good for it: compiled, or handed to the interpreter. Twice,
-    /// for the first pass may be the interpreter's.
+    /// Every instruction with valid operands, whether it is compiled or left to the interpreter. It runs twice, because the first pass may be
+    /// interpreted.
     /// </summary>
     [Fact]
     public void Every_instruction_runs_the_same_on_both_engines()

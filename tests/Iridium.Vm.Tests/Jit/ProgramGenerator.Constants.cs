@@ -50,7 +50,7 @@ internal sealed partial class ProgramGenerator
         }
     }
 
-    /// <summary>A number that takes two instructions, and a jump between them.</summary>
+    /// <summary>A constant that takes two instructions, with a jump target between them.</summary>
     private void Jumped(string register)
     {
         string between = Label();

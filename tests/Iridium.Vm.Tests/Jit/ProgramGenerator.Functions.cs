@@ -1,13 +1,12 @@
 namespace Iridium.Vm.Tests.Jit;
 
-// Functions as a compiler of some language would write them: with arguments and locals, calling themselves on smaller
-// numbers, and returning soon when the number is small.
+// Functions as a compiler would emit them: with arguments and locals, recursion on smaller numbers, and an early return for the base case.
 internal sealed partial class ProgramGenerator
 {
-    /// <summary>Counts down from call to call, so that most recursions end.</summary>
+    /// <summary>Decreases with each call, so that most recursions end.</summary>
     private const string Size = "$18";
 
-    /// <summary>How many arguments each function takes from the stack; none in an old image.</summary>
+    /// <summary>The number of arguments that each function takes from the stack; none in a version 0 image.</summary>
     private int[] _arguments = [];
 
     private string Call(int function)
@@ -19,14 +18,14 @@ internal sealed partial class ProgramGenerator
     private string Push(int arguments) =>
         string.Concat(Enumerable.Range(0, arguments).Select(_ => $"push {Register()}\n"));
 
-    /// <summary>Rarely it drops what its caller did not push, or leaves something behind.</summary>
+    /// <summary>Occasionally unbalances the stack.</summary>
     private string Return(int function)
     {
         int arguments = random.Next(30) == 0 ? random.Next(4) : _arguments[function];
         return arguments > 0 && _newer ? $"retn #{arguments}" : "ret";
     }
 
-    /// <summary>Mostly one that is there; sometimes a local, and now and then the frame itself.</summary>
+    /// <summary>Usually an existing argument; sometimes a local, or the frame itself.</summary>
     private string Argument(int function)
     {
         int slot = random.Next(8) switch
@@ -55,7 +54,7 @@ internal sealed partial class ProgramGenerator
             int called = function < _functions && random.Next(4) == 0 ? function + 1 : function;
             Line($"{Push(_arguments[called])}call @f{called}");
             Some(function);
-            // Twice, it takes an argument or what its own caller pushed.
+            // The second time, it reads an argument or a value that its caller pushed.
             for (int pops = random.Next(16) == 0 ? 2 : 1; pops > 0; pops--)
                 Line($"pop {(random.Next(3) > 0 ? kept : Register())}");
         }

@@ -1,13 +1,13 @@
 namespace Iridium.Vm.Tests.Jit;
 
-// Loops that go through memory as people write them, near the heap's ends and beyond, in both directions.
+// Typical loops over the heap, in both directions, near and beyond its bounds.
 internal sealed partial class ProgramGenerator
 {
     private const string Address = "$7";
     private const string Limit = "$9";
     private const string Step = "$8";
 
-    /// <summary>Bytes of the heap, if nothing else makes it grow.</summary>
+    /// <summary>The heap's size in bytes, unless something else grows it.</summary>
     private int _heap;
 
     private void HeapLoop()
@@ -16,10 +16,10 @@ internal sealed partial class ProgramGenerator
         int limit = random.Next(4) > 0 ? _heap - random.Next(-2, 10) : Place();
         int step = Distance();
         int start = random.Next(4) > 0 ? unchecked(limit - step * random.Next(12)) - random.Next(4) : Place();
-        // A heap that nobody has touched is not there yet.
+        // The heap is allocated lazily.
         if (random.Next(2) == 0) Line("setm $29 $29");
         Line($"load {Address} #{start}\nload {Limit} #{limit}\nload {Step} #{step}");
-        // Written once more, they are no constants.
+        // A second write keeps them from being treated as constants.
         if (random.Next(3) == 0) Line($"dec {Limit}");
         if (random.Next(3) == 0) Line($"inc {Step}");
         Line($"{label}:");
@@ -40,8 +40,8 @@ internal sealed partial class ProgramGenerator
             _ => swapped ? "lt" : "gt",
         };
         Line(swapped ? $"{compare} {Limit} {Address}" : $"{compare} {Address} {Limit}");
-        bool goesOnBelow = compare is "lt" or "lte" != swapped;
-        Line(_newer && (random.Next(8) == 0 || !goesOnBelow) ? $"gotone @{label}" : $"djmpe @{label}");
+        bool continuesBelow = compare is "lt" or "lte" != swapped;
+        Line(_newer && (random.Next(8) == 0 || !continuesBelow) ? $"gotone @{label}" : $"djmpe @{label}");
         if (random.Next(2) == 0)
             Line(_newer ? $"sete {Register()}" : $"djmpe @{label}x\ninc {Register()}\n{label}x: nop");
     }

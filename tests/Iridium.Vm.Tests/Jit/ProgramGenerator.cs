@@ -3,8 +3,8 @@ using System.Text;
 namespace Iridium.Vm.Tests.Jit;
 
 /// <summary>
-/// Writes programs such as people write, and a few that nobody would: nested loops, calls, recursion, heap and
-/// stack, jumps through registers, prints, questions, and now and then a mistake.
+/// Generates typical and unusual programs: nested loops, calls, recursion, heap and stack access, register jumps, output, host requests, and
+/// occasional faults.
 /// </summary>
 internal sealed partial class ProgramGenerator(Random random)
 {
@@ -13,8 +13,8 @@ internal sealed partial class ProgramGenerator(Random random)
     private int _functions;
     private bool _newer;
 
-    /// <param name="random">Everything comes from it, so a seed is a program.</param>
-    /// <param name="large">Long enough to be compiled in several regions.</param>
+    /// <param name="random">The only source of randomness, so a seed identifies a program.</param>
+    /// <param name="large">Whether the program is long enough to be compiled in several regions.</param>
     public static string Write(Random random, bool large = false) =>
         new ProgramGenerator(random).Write(large ? 12 : 1);
 
@@ -28,7 +28,7 @@ internal sealed partial class ProgramGenerator(Random random)
         if (random.Next(2) == 0) LoadConstants();
         _heap = random.Next(2) == 0 ? 64 : 4064;
         if (_heap > 64) Line("load $0 #4000\naloc $0");
-        // At once, for whatever stands further down is often never reached.
+        // Emitted first, because later code is often never reached.
         for (int loops = random.Next(4); loops > 0; loops--) HeapLoop();
         if (_functions > 0 && random.Next(4) > 0) Line(Call(random.Next(1, _functions + 1)));
         for (int part = 0; part < scale; part++) Block(4, 0, 0);
@@ -42,7 +42,7 @@ internal sealed partial class ProgramGenerator(Random random)
             }
             else
             {
-                if (random.Next(2) == 0) QuickReturn(function);
+                if (random.Next(2) == 0) EarlyReturn(function);
                 for (int part = 0; part < scale / 3 + 1; part++) Block(3, 0, function);
             }
             Line($"e{function}: {Return(function)}");
@@ -54,7 +54,7 @@ internal sealed partial class ProgramGenerator(Random random)
 
     private string Label() => $"l{_labels++}";
 
-    /// <summary>Few registers make for more to go wrong.</summary>
+    /// <summary>Fewer registers cause more interference.</summary>
     private string Register() => $"${random.Next(random.Next(8) == 0 ? 20 : 6)}";
 
     private void Block(int size, int depth, int function)
@@ -135,7 +135,7 @@ internal sealed partial class ProgramGenerator(Random random)
 
     private void Memory()
     {
-        // Mostly an address that is there; $30 always is one.
+        // Usually a valid address; $30 always holds one.
         string address = random.Next(6) > 0 ? "$30" : Register();
         string[] newer = ["ldb", "stb", "ldw", "stw", "ldf", "stf"];
         switch (random.Next(_newer ? 5 : 2))
@@ -164,8 +164,8 @@ internal sealed partial class ProgramGenerator(Random random)
         }
     }
 
-    /// <summary>A function that sometimes has little to do, as recursive ones have.</summary>
-    private void QuickReturn(int function)
+    /// <summary>A function with a short path, as recursive ones have.</summary>
+    private void EarlyReturn(int function)
     {
         if (_newer && random.Next(2) == 0) Line(Argument(function));
         for (int count = random.Next(3); count > 0; count--) Arithmetic();
@@ -278,7 +278,7 @@ internal sealed partial class ProgramGenerator(Random random)
 
     private string Sum() => $"{(random.Next(2) == 0 ? "add" : "sub")} {Register()} {Register()} {Register()}";
 
-    /// <summary>Fills memory until the address is far enough, or looks at it and goes round something.</summary>
+    /// <summary>Fills memory up to an address, or reads it and branches.</summary>
     private void Sweep()
     {
         string label = Label();
@@ -299,7 +299,7 @@ internal sealed partial class ProgramGenerator(Random random)
             case 1: Line($"load $24 @{label}\n{Comparison()} {Register()} {Register()}\njmpe $24\ninc {Register()}\n{label}: nop"); break;
             case 2: Line($"load $24 #6\njmpf $24\ninc {Register()}\nnop"); break;
             default:
-                // The address comes over a jump, so that nobody can be certain of it.
+                // The address is set before a jump, so that the JIT cannot infer it.
                 string use = Label();
                 string other = Label();
                 Line($"{Comparison()} {Register()} {Register()}\nload $24 @{label}\ndjmpe @{use}\nload $24 @{other}");

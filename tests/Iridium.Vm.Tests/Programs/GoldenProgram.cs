@@ -9,16 +9,16 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Tests.Programs;
 
 /// <summary>
-/// A program that says in its comments what it must do:
+/// A program whose comments state its expected behavior:
 /// <code>
 /// ; limits: tiny              run with Limits.Tiny
-/// ; answer: line 'text'       what the host answers, in order: line, end, argument, clock, random
+/// ; reply: line 'text'        the host's replies, in order: line, end, argument, clock, random
 /// ; expect: stop 0            crash NAME, runs off, illegal, and what Check below knows
 /// </code>
 /// </summary>
 public sealed partial class GoldenProgram
 {
-    private const long MostFuel = 200_000_000;
+    private const long MaxFuel = 200_000_000;
 
     private GoldenProgram(string name, string source)
     {
@@ -30,7 +30,7 @@ public sealed partial class GoldenProgram
             switch (match.Groups[1].Value)
             {
                 case "expect": Expectations.Add(text); break;
-                case "answer": Answers.Add(ParseAnswer(text)); break;
+                case "reply": Replies.Add(ParseReply(text)); break;
                 default: Limits = text == "tiny" ? Limits.Tiny
                     : throw new FormatException($"{name}: limits {text}?"); break;
             }
@@ -40,7 +40,7 @@ public sealed partial class GoldenProgram
     public string Name { get; }
     public string Source { get; }
     public List<string> Expectations { get; } = [];
-    public List<HostReply> Answers { get; } = [];
+    public List<HostReply> Replies { get; } = [];
     public Limits Limits { get; } = Limits.Default;
 
     public static IReadOnlyList<GoldenProgram> All { get; } = Load("programs");
@@ -56,18 +56,18 @@ public sealed partial class GoldenProgram
         return verification.Image;
     }
 
-    /// <summary>Runs to the end in slices of that fuel, answering what is asked.</summary>
-    public static List<VmEffect> Run(IEngine engine, Machine machine, long fuel, IEnumerable<HostReply> answers)
+    /// <summary>Runs to the end in slices of that fuel, and replies to host requests.</summary>
+    public static List<VmEffect> Run(IEngine engine, Machine machine, long fuel, IEnumerable<HostReply> replies)
     {
         var effects = new List<VmEffect>();
-        using IEnumerator<HostReply> next = answers.GetEnumerator();
+        using IEnumerator<HostReply> next = replies.GetEnumerator();
         while (true)
         {
             RunResult result = engine.Run(machine, fuel, effects);
             if (result.Ended) return effects;
-            Assert.True(machine.FuelUsed < MostFuel, "The program does not end.");
+            Assert.True(machine.FuelUsed < MaxFuel, "The program does not end.");
             if (result.Stop != Stop.Waiting) continue;
-            Assert.True(next.MoveNext(), $"The program asks {machine.PendingRequest}, and has no answer left.");
+            Assert.True(next.MoveNext(), $"The program asks {machine.PendingRequest}, and no reply is left.");
             machine.Reply(next.Current);
         }
     }
@@ -135,7 +135,7 @@ public sealed partial class GoldenProgram
         return text.ToString();
     }
 
-    private static HostReply ParseAnswer(string text)
+    private static HostReply ParseReply(string text)
     {
         string[] words = text.Split(' ', 2);
         return words[0] switch
@@ -158,7 +158,7 @@ public sealed partial class GoldenProgram
         ];
     }
 
-    [GeneratedRegex(@"^\s*; (expect|answer|limits): (.*)$", RegexOptions.Multiline)]
+    [GeneratedRegex(@"^\s*; (expect|reply|limits): (.*)$", RegexOptions.Multiline)]
     private static partial Regex Comment();
 
     [GeneratedRegex(@"\d+")]

@@ -5,7 +5,7 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Tests.Programs;
 
-/// <summary>Every program in tests/Programs does what its comments say, however it is run.</summary>
+/// <summary>Every program in tests/Programs meets the expectations in its comments, however it is run.</summary>
 public sealed class GoldenProgramTests
 {
     public static TheoryData<string> Names => [.. GoldenProgram.All.Select(program => program.Name)];
@@ -14,21 +14,21 @@ public sealed class GoldenProgramTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void It_does_what_it_says(string name)
+    public void A_golden_program_meets_its_expectations(string name)
     {
         GoldenProgram program = Find(name);
         var machine = new Machine(program.Assemble(), program.Limits);
-        program.Check(machine, GoldenProgram.Run(Interpreter.Instance, machine, 100_000, program.Answers));
+        program.Check(machine, GoldenProgram.Run(Interpreter.Instance, machine, 100_000, program.Replies));
     }
 
-    /// <summary>Stopping and going on changes nothing, wherever it happens.</summary>
+    /// <summary>Pausing and resuming changes nothing, wherever it happens.</summary>
     [Theory]
     [MemberData(nameof(Names))]
-    public void It_does_the_same_in_the_smallest_slices(string name)
+    public void A_golden_program_behaves_the_same_in_the_smallest_slices(string name)
     {
         GoldenProgram program = Find(name);
         var machine = new Machine(program.Assemble(), program.Limits);
-        program.Check(machine, GoldenProgram.Run(Interpreter.Instance, machine, 1, program.Answers));
+        program.Check(machine, GoldenProgram.Run(Interpreter.Instance, machine, 1, program.Replies));
     }
 
     [Theory]
@@ -45,8 +45,7 @@ public sealed class GoldenProgramTests
     public void Every_fault_has_its_program()
     {
         IEnumerable<string> expected = GoldenProgram.All.SelectMany(program => program.Expectations);
-        // An image that is none has no program: the verifier's tests have it. One step that takes seconds needs a library: the hostile
-        // scripts of Palladium have it.
+        // The verifier's tests cover invalid images. A single step that takes seconds needs a library, so Palladium's hostile scripts cover it.
         IEnumerable<Fault> missing = Enum.GetValues<Fault>().Except([Fault.None, Fault.Image, Fault.WorkLimit])
             .Where(fault => !expected.Contains($"crash {fault}"));
         Assert.Empty(missing);

@@ -14,7 +14,7 @@ public sealed class MutationTests
     private readonly Random _random = new(1);
 
     [Fact]
-    public void A_changed_source_has_errors_or_an_image_that_is_admitted()
+    public void A_mutated_source_has_errors_or_a_valid_image()
     {
         string[] words = [.. GoldenProgram.All.SelectMany(program => program.Source.Split(' ')).Distinct()];
         for (int round = 0; round < Rounds; round++)
@@ -31,7 +31,7 @@ public sealed class MutationTests
     }
 
     [Fact]
-    public void A_changed_snapshot_with_the_right_checksum_is_refused_or_runs()
+    public void A_mutated_snapshot_with_a_valid_checksum_is_rejected_or_runs()
     {
         Machine[] machines =
             [.. GoldenProgram.All.Select(program => new Machine(program.Assemble(), Vm.Isa.Limits.Tiny))];

@@ -2,7 +2,7 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Vm.Tests.Programs;
 
-/// <summary>The programs that a person runs first.</summary>
+/// <summary>The assembly samples.</summary>
 public sealed class SampleTests
 {
     public static TheoryData<string> Names =>
@@ -12,15 +12,15 @@ public sealed class SampleTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void It_does_what_it_says(string name)
+    public void A_sample_has_its_expected_output(string name)
     {
         GoldenProgram program = Find(name);
         var machine = new Machine(program.Assemble(), program.Limits);
-        program.Check(machine, GoldenProgram.Run(Interpreter.Instance, machine, 20_000, program.Answers));
+        program.Check(machine, GoldenProgram.Run(Interpreter.Instance, machine, 20_000, program.Replies));
     }
 
     [Fact]
-    public void The_endless_one_gives_its_thread_back_after_each_slice()
+    public void The_endless_sample_yields_its_thread_after_each_slice()
     {
         var machine = new Machine(Find("endless.iasm").Assemble());
         for (int slice = 1; slice <= 100; slice++)

@@ -10,10 +10,10 @@ public class CodePointsTests
     [InlineData("plain")]
     [InlineData("a😀b😀😀c")]
     [InlineData("lone \uD83D and \uDE00 halves")]
-    public void Short_texts_are_counted_by_code_points(string text) => Judge(text);
+    public void Short_strings_are_counted_by_code_points(string text) => Judge(text);
 
     [Fact]
-    public void Long_texts_are_too_wherever_a_pair_lies()
+    public void Long_strings_are_counted_by_code_points_wherever_a_surrogate_pair_is()
     {
         for (int before = 250; before < 260; before++)
         {

@@ -18,9 +18,9 @@ public class SubstringSearchTests
         }
     }
 
-    /// <summary>Each place looks right for long: the product of both lengths would take hours.</summary>
+    /// <summary>Every position matches a long prefix, so a quadratic search would take hours.</summary>
     [Fact]
-    public void A_part_that_almost_occurs_everywhere_takes_no_longer()
+    public void A_substring_that_almost_matches_everywhere_takes_no_longer()
     {
         string whole = new('a', 4_000_000);
         string middle = new string('a', 1_000_000) + "b" + new string('a', 1_000_000);
@@ -30,7 +30,7 @@ public class SubstringSearchTests
         Assert.Equal(1, SubstringSearch.Count<char>(Meter.Unlimited(), whole + middle, middle));
     }
 
-    /// <summary>Of few different letters, so that much repeats.</summary>
+    /// <summary>A small alphabet causes many partial matches.</summary>
     private static string Make(Random random, int length) =>
         string.Create(length, random, static (text, random) =>
         {

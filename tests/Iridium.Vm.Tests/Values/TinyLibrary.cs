@@ -2,7 +2,7 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Vm.Tests.Values;
 
-/// <summary>As much of a library as programs need that were written by hand.</summary>
+/// <summary>The minimal library that hand-written programs need.</summary>
 internal sealed class TinyLibrary : ILibrary
 {
     public static TinyLibrary Instance { get; } = new();

@@ -6,7 +6,7 @@ using Machine = Iridium.Vm.Execution.Machine;
 
 namespace Iridium.Vm.Tests.Values;
 
-/// <summary>Programs of values, written instruction by instruction.</summary>
+/// <summary>Hand-written programs of value instructions.</summary>
 public sealed class ValueInterpreterTests
 {
     [Fact]
@@ -72,7 +72,7 @@ public sealed class ValueInterpreterTests
     }
 
     [Fact]
-    public void An_exception_goes_to_the_handler_of_who_called()
+    public void An_exception_reaches_the_callers_handler()
     {
         var image = new ImageBuilder();
         FunctionBuilder main = image.NewFunction();
@@ -102,7 +102,7 @@ public sealed class ValueInterpreterTests
     }
 
     [Fact]
-    public void What_nobody_catches_ends_the_program()
+    public void An_uncaught_exception_ends_the_program()
     {
         var image = new ImageBuilder();
         FunctionBuilder main = image.NewFunction();

@@ -14,7 +14,7 @@ internal sealed class PostgreSqlTransaction(NpgsqlConnection connection, Cancell
 
     private readonly List<SqlStatement> _pending = [];
 
-    /// <summary>Whether the server has answered any statement.</summary>
+    /// <summary>Whether the server has replied to any statement.</summary>
     public bool HasReply { get; private set; }
 
     /// <summary>Whether the commit may have reached the server.</summary>

@@ -13,7 +13,7 @@ internal sealed class PbmClient(ClientSession session)
     private ApiClient Api => session.Api;
 
     /// <param name="server"><c>host:port</c> or a URL.</param>
-    /// <exception cref="UserErrorException">The command line is wrong, or no API answers.</exception>
+    /// <exception cref="UserErrorException">The command line is wrong, or no API replies.</exception>
     public static async Task<ExitCode> RunAsync(
         string server, IReadOnlyList<string> words, string? token, bool json, TextWriter output, TextWriter errors, CancellationToken interrupted)
     {

@@ -115,7 +115,7 @@ internal static class PbmCommands
         }
         return help.Append("""
 
-            Exit codes: 0 done, 1 the node rejected the command, 2 the command line is wrong, 7 no node answered.
+            Exit codes: 0 done, 1 the node rejected the command, 2 the command line is wrong, 7 no node replied.
 
             """).ToString();
     }

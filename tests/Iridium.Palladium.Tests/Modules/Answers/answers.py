@@ -1,4 +1,4 @@
-"""Writes CPython's answers below the expressions of the tables beside this file: python3.13 answers.py [FILE...]
+"""Writes CPython's results below the expressions of the tables beside this file: python3.13 answers.py [FILE...]
 
 The first line of a table says what is imported. An expression is on a line of its own."""
 import pathlib
