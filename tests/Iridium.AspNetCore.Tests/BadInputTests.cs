@@ -22,6 +22,7 @@ public sealed class BadInputTests(TestApplication app) : IClassFixture<TestAppli
     [InlineData("POST /send/cart/x/echo?dealy=5s", null, 400, "which has delay")]
     [InlineData("POST /send/cart/x/echo?delay=-5s", null, 400, "a duration such as")]
     [InlineData("POST /call/cart/x/echo?timeout=99999999999d", null, 400, "at most 60m")]
+    [InlineData("POST /call/cart/x/echo?timeout=0", null, 400, "use /send")]
     [InlineData("GET /calls/17", null, 400, "not a call id")]
     [InlineData("GET /programs?status=3", null, 400, "one of running")]
     [InlineData("GET /programs?limit=0", null, 400, "from 1 to 1000")]

@@ -50,6 +50,7 @@ internal sealed class CallRoutes(IServiceProvider services, InterfaceCache inter
     private async Task<JsonElement> CallAsync(ApiRequest request)
     {
         var options = new CallOptions { IdempotencyKey = request.Text(IdempotencyKey), Timeout = request.Time(Timeout, MaxWait) };
+        if (options.Timeout == TimeSpan.Zero) throw ApiProblem.BadRequest("'timeout' must be above zero. To make a call without waiting, use /send.");
         (IProgramHandle program, string function, PythonArguments arguments) = await PrepareAsync(request);
         request.RenewDeadline(options.Timeout ?? (Runtime.Limits.CallTimeout < MaxWait ? Runtime.Limits.CallTimeout : MaxWait));
         return await program.CallAsync<JsonElement>(function, [arguments], options, request.Cancellation);

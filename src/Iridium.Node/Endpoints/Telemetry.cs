@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using OpenTelemetry;
+using OpenTelemetry.Exporter;
 using OpenTelemetry.Logs;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
@@ -27,10 +28,10 @@ internal static class Telemetry
             // Prometheus reserves the suffix _count for histograms, and promtool rejects these gauges of .NET.
             foreach (string gauge in (string[])["dotnet.assembly.count", "dotnet.process.cpu.count", "dotnet.timer.count"])
                 metrics.AddView(gauge, MetricStreamConfiguration.Drop);
-            if (IsExported("METRICS")) metrics.AddOtlpExporter();
+            if (IsExported("METRICS")) metrics.AddOtlpExporter("metrics", SettingsOf("METRICS"));
         });
         // Without a listener, creating an activity costs nothing.
-        if (IsExported("TRACES")) telemetry.WithTracing(tracing => tracing.AddSource(Name).AddAspNetCoreInstrumentation().AddOtlpExporter());
+        if (IsExported("TRACES")) telemetry.WithTracing(tracing => tracing.AddSource(Name).AddAspNetCoreInstrumentation().AddOtlpExporter("traces", SettingsOf("TRACES")));
     }
 
     /// <summary>Logs belong to the node's own host, which starts first and stops last.</summary>
@@ -39,12 +40,22 @@ internal static class Telemetry
     {
         var local = new SerilogLoggerProvider(log);
         host.Logging.AddProvider(local).AddFilter((category, level) => local.CreateLogger(category ?? "").IsEnabled(level));
-        Begin(host, alias).WithLogging(logs => logs.AddOtlpExporter(), options => options.IncludeFormattedMessage = true);
+        Begin(host, alias).WithLogging(logs => logs.AddOtlpExporter("logs", SettingsOf("LOGS")), options => options.IncludeFormattedMessage = true);
     }
 
     /// <param name="signal"><c>METRICS</c>, <c>TRACES</c> or <c>LOGS</c>.</param>
     public static bool IsExported(string signal) => !IsDisabled && Environment.GetEnvironmentVariable($"OTEL_{signal}_EXPORTER") != "none"
         && (IsSet("OTEL_EXPORTER_OTLP_ENDPOINT") || IsSet($"OTEL_EXPORTER_OTLP_{signal}_ENDPOINT"));
+
+    /// <summary>An exporter that is added for one signal reads only the variables that all signals share.</summary>
+    private static Action<OtlpExporterOptions> SettingsOf(string signal) => exporter =>
+    {
+        string? Own(string setting) => Environment.GetEnvironmentVariable($"OTEL_EXPORTER_OTLP_{signal}_{setting}") is { Length: > 0 } value ? value : null;
+        if (Own("PROTOCOL") is { } protocol) exporter.Protocol = protocol == "grpc" ? OtlpExportProtocol.Grpc : OtlpExportProtocol.HttpProtobuf;
+        if (Uri.TryCreate(Own("ENDPOINT"), UriKind.Absolute, out Uri? endpoint)) exporter.Endpoint = endpoint;
+        if (Own("HEADERS") is { } headers) exporter.Headers = headers;
+        if (int.TryParse(Own("TIMEOUT"), out int milliseconds)) exporter.TimeoutMilliseconds = milliseconds;
+    };
 
     private static bool IsSet(string variable) => Environment.GetEnvironmentVariable(variable) is { Length: > 0 };
 

@@ -45,8 +45,9 @@ internal sealed class TelemetryBenchmark : IBenchmark
         [
             .. Duel.Run("", "µs of CPU", options.Rounds, () => Measure(off), null, ("metrics", () => Measure(metrics)), ("metrics and 1 % of traces", () => Measure(traces))),
         ];
-        if (exported == 0 || !metrics.Client.GetStringAsync("/metrics").Result.Contains("iridium_call_duration", StringComparison.Ordinal))
-            throw new InvalidOperationException("A node did not record its telemetry.");
+        if (exported == 0) throw new InvalidOperationException("The node exported no traces.");
+        if (!metrics.Client.GetStringAsync("/metrics").Result.Contains("iridium_call_duration", StringComparison.Ordinal))
+            throw new InvalidOperationException("The node recorded no metrics.");
         return figures.Zip(["1.03", "1.05"], (figure, target) =>
             new Figure($"a call with {figure.Baseline}", figure.BaselineMedian!.Value, figure.Unit, "no telemetry", figure.Median, figure.Spread, target) { PairedRatio = 1 / figure.Ratio });
     }

@@ -46,9 +46,10 @@ internal sealed class StartBenchmark : IBenchmark
         {
             File.Delete(script);
         }
-        if (!options.Wants("node")) yield break;
+        if (!options.Wants("a node's prompt")) yield break;
         foreach (Figure figure in Duel.Run("the prompt", "s", options.Rounds, () => SecondsUntil(iridium, node, Welcome), "0.6"))
             yield return figure;
+        if (!options.Wants("nodes")) yield break;
         foreach (Figure figure in Duel.Run(
             "dev --nodes 3, all three up", "s", options.Rounds,
             () => SecondsUntil(iridium, ["dev", "--nodes=3"], "node1 joined", "node2 joined", "node3 joined"), "3"))

@@ -86,6 +86,7 @@ public sealed class SecuredNodeTests : IAsyncLifetime
 
         _node.Arguments = [$"--jwt-authority={other.Urls.Single()}", "--jwt-audience=iridium"];
         (_node.Variables["OTEL_EXPORTER_OTLP_ENDPOINT"], _node.Variables["OTEL_EXPORTER_OTLP_PROTOCOL"]) = (other.Urls.Single(), "http/protobuf");
+        _node.Variables["OTEL_EXPORTER_OTLP_TRACES_ENDPOINT"] = $"{other.Urls.Single()}/v1/spans";
         await _node.InitializeAsync();
         (await _node.RunAsync("deployments")).Failed();
         _node.Variables["IRIDIUM_TOKEN"] = Jwt("another service");
@@ -96,7 +97,7 @@ public sealed class SecuredNodeTests : IAsyncLifetime
         Assert.Contains("bound to the tenant acme", (await _node.RunAsync("deployments", "--tenant", "default")).Failed());
 
         await _node.StopAsync();
-        Assert.Contains("POST /api/tokens", exported["traces"]);
+        Assert.Contains("POST /api/tokens", exported["spans"]);
         Assert.Contains("iridium.store.transactions", exported["metrics"]);
         Assert.Contains("ada from 127.0.0.1", exported["logs"]);
     }
