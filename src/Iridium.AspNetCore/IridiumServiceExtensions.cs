@@ -2,6 +2,7 @@ using Iridium.AspNetCore.Access;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
 
 namespace Iridium.AspNetCore;
 
@@ -31,7 +32,15 @@ public static class IridiumServiceExtensions
     public static IHealthChecksBuilder AddIridium(this IHealthChecksBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
+        builder.Services.AddHostedService<ReadinessWarmUp>();
         return builder.AddCheck<ReadinessCheck>("iridium", tags: ["ready"]);
+    }
+
+    /// <summary>A node warms up only when it is asked whether it is ready. Without this, the first probe would fail however late it came.</summary>
+    private sealed class ReadinessWarmUp(IIridiumCluster cluster) : BackgroundService
+    {
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken) =>
+            await cluster.WaitUntilReadyAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private sealed class ReadinessCheck(IIridiumCluster cluster) : IHealthCheck

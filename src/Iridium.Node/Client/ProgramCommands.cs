@@ -77,7 +77,9 @@ internal static class ProgramCommands
             ("Created", ClientSession.Format(program.Time("createdAt"))),
             ("Next timer", program.Time("nextWakeUp") is { } due ? ClientSession.Format(due) : null),
             ("Ended", program.Time("endedAt") is { } end ? $"{ClientSession.Format(end)}, exit code {program.Number("exitCode")}" : null),
-            ("Failures", failure.Time("time") is { } time ? $"{program.Number("failures"):N0}, the last at {ClientSession.Format(time)}" : null),
+            ("Failures", failure.Time("time") is not { } time ? null
+                : program.Number("failures") is > 0 and var count ? $"{count:N0}, the last at {ClientSession.Format(time)}"
+                : $"only exceptions that callers received, the last at {ClientSession.Format(time)}"),
         ];
         IEnumerable<string> lines = rows.Where(row => row.Value is not null).Select(row => $"{row.Label + ":",-12}{row.Value}")
             .Concat(program.Items("tasks").Select(DescribeTask));

@@ -104,6 +104,12 @@ internal sealed class DoctorCommand(NodeSettings settings, Config file, TextWrit
         IEnumerable<string> join = settings.Join is { } peer ? [$"{protocol}://{NodeApplication.SystemName}@{peer}"] : [];
         foreach (string text in nodes.Where(node => !node.IsJoining).Select(node => node.Address).Union(config.GetStringList("akka.cluster.seed-nodes", [])).Union(join))
         {
+            // An application has its own system name and settings, which this command cannot see.
+            if (nodes.Any(node => node.Address == text) && Address.TryParse(text, out Address? member) && member.System != NodeApplication.SystemName)
+            {
+                await CheckApplicationAsync(member);
+                continue;
+            }
             string? problem = !ActorPath.TryParseAddress(text, out Address? address) || address.Port is null ? "this is not the address of a cluster member"
                 : address.System != NodeApplication.SystemName ? $"its system name is {address.System}, and this node's is {NodeApplication.SystemName}; they must be the same"
                 : address.Protocol != protocol ? $"it uses {address.Protocol}, and this node {protocol}; {TlsOnAll}"
@@ -113,6 +119,20 @@ internal sealed class DoctorCommand(NodeSettings settings, Config file, TextWrit
             if (problem is not null) Fail("peer", $"{text}: {problem}");
             else if (nodes.Any(node => node.Address == text)) Write("ok", "peer", text);
             else Write("warning", "peer", $"{text} replies, but has not registered in this store under that address; check that both nodes have the same --store");
+        }
+    }
+
+    private async Task CheckApplicationAsync(Address member)
+    {
+        using var socket = new TcpClient();
+        try
+        {
+            await socket.ConnectAsync(member.Host!, member.Port!.Value, interrupted).AsTask().WaitAsync(ConnectTimeout, interrupted);
+            Write("warning", "peer", $"{member} answers. Only nodes with the system name {member.System} can join it, and the tool's is {NodeApplication.SystemName}");
+        }
+        catch (Exception failure) when (failure is SocketException or TimeoutException)
+        {
+            Fail("peer", $"{member}: {failure.Message}");
         }
     }
 

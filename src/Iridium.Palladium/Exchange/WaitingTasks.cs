@@ -55,7 +55,7 @@ internal sealed class WaitingTasks(Machine machine, ProgramLoop loop)
         }
         waitsFor ??= future.GetAttribute("_children").Ref is ListObject children ? $"gather() of {children.Count:N0} awaitables"
             : future.GetAttribute("_coro").IsBound ? $"task {NameOf(future)}" : Named("future", future);
-        ModuleCode? module = own is null ? null : Values.Program.Modules[own.Body.Code.Module];
+        ModuleCode? module = own is null ? null : Values.Program.SourceOf(own.Body.Code);
         int line = own?.Body.PositionOf(own.Instruction).Line ?? 0;
         return new WaitingTask(
             NameOf(task), loop.IsTaskOfCall(task) ? ProgramLoop.CallOf(task) : 0, Shorten((own ?? coroutine).Body.Code.Name), module?.File ?? "", line,

@@ -63,6 +63,9 @@ internal sealed class ValuePreview(ValueMachine machine)
                 AppendItems(text, "{}", depth, table.End - table.Start, index => !table.IsAt(index += table.Start) ? default
                     : table is DictObject dict ? (dict.KeyAt(index), dict.ItemAt(index)) : (default, table.KeyAt(index)));
                 break;
+            case InstanceObject member when member.GetAttribute("__objclass__").Ref == member.Class && member.GetAttribute("_name_").String is { } name:
+                text.Append($"{Clipped(member.Class.Name)}.{Clipped(name)}");
+                break;
             case InstanceObject { Payload.IsBound: false, Shape: { IsOpen: false } shape } instance when instance.Class.Module != "builtins":
                 text.Append(Clipped(instance.Class.Name));
                 AppendItems(text, "()", depth, shape.Names.Length, index => (new Value(new Name(shape.Names[index]), 0), instance.Slots[index]));

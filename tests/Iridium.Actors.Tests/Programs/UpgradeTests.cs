@@ -61,6 +61,32 @@ public sealed class UpgradeTests : IDisposable
     }
 
     [Fact]
+    public async Task A_task_on_old_code_survives_upgrades_in_quick_succession_and_is_described_by_its_own_source()
+    {
+        const string Dunning = """
+            import asyncio
+            async def run():
+                for days in (1, 3):
+                    await asyncio.sleep(days * 86400)
+                    print("v1")
+            def version(): return "v1"
+            """;
+        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        IProgramHandle program = await node.DeployAsync("dunning", Dunning);
+        await program.SendAsync("run", []);
+        await TestNode.Until(program, described => described.Tasks.Length == 1);
+
+        foreach (string version in (string[])["v2", "v3"])
+        {
+            await node.DeployAsync("dunning", "def unrelated():\n    return 1\n" + Dunning.Replace("v1", version, StringComparison.Ordinal));
+            Assert.Equal(version, await program.Call<string>("version"));
+        }
+
+        ProgramTask task = Assert.Single((await program.DescribeAsync()).Tasks);
+        Assert.Equal((4, "await asyncio.sleep(days * 86400)"), (task.Line, task.Source));
+    }
+
+    [Fact]
     public async Task Passivated_instances_wait_for_their_activation_and_keep_a_migration_from_being_dropped()
     {
         await using (TestNode first = await TestNode.StartAsync(_store.Location))

@@ -32,6 +32,24 @@ public sealed class VirtualTimeTests
             await asyncio.sleep(365 * 24 * 3600)
         """);
 
+    [Fact]
+    public void Advancing_completes_the_work_that_is_due_at_its_very_end() => AssertPass(1, """
+        import asyncio
+        from iridium.testing import advance
+        seen = []
+        async def step(): await asyncio.sleep(0)
+        async def work():
+            await asyncio.sleep(10)
+            for _ in range(20): await asyncio.gather(step(), step())
+            seen.append("done")
+            await asyncio.sleep(1)
+            seen.append("too early")
+        def test_end():
+            asyncio.create_task(work())
+            advance(10)
+            assert seen == ["done"]
+        """);
+
     private static void AssertPass(int count, string source)
     {
         PythonTests tests = PythonTests.Compile(source, find: name => Sample(name));

@@ -85,9 +85,20 @@ def advance(seconds):
         is_last = due > left + 0.0001
         if asyncio := imported("asyncio"):
             asyncio.run(asyncio.sleep(left if is_last else due))
+            if is_last:
+                _finish_ready_work(asyncio, imported("_loop"))
         else:
             time.sleep(left if is_last else due)
         if is_last and ask("iridium.testing.next") > 0:
+            return
+
+
+def _finish_ready_work(asyncio, loop):
+    """Runs what needs no more time, such as the steps that follow a timer at the very end. The bound is for tasks that poll."""
+    for _ in range(10_000):
+        in_flight = list(loop.operations)
+        asyncio.run(asyncio.sleep(0))
+        if not (loop.program and loop.program._ready) and in_flight == list(loop.operations):
             return
 
 
