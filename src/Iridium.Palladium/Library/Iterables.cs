@@ -59,7 +59,10 @@ internal static class Iterables
     /// <param name="call">The call to complete.</param>
     /// <param name="place">The index of the iterable argument.</param>
     public static Value Leave(ref NativeCall call, int place) =>
-        call.Machine.Outcome == NativeOutcome.Nothing ? RetriedCalls.After(ref call, "with_items", place) : default;
+        call.Machine.Outcome != NativeOutcome.Nothing ? default
+        // Such as str.join, which is often given a generator.
+        : place == 1 && call.Count == 2 && call.Machine.HasPrelude("with_second_items") ? call.Defer("with_second_items", call.Function!, call[0], call[1])
+        : RetriedCalls.After(ref call, "with_items", place);
 
     /// <summary>Whether <c>iter(value)</c> would succeed.</summary>
     public static bool IsIterable(ValueMachine machine, Value value) =>

@@ -7,6 +7,10 @@ def with_items(function, place, arguments):
     return function(*arguments)
 
 
+def with_second_items(function, first, source):
+    return function(first, [item for item in source])
+
+
 def with_index(function, place, arguments):
     arguments = [*arguments]
     key = arguments[place]

@@ -160,10 +160,7 @@ internal sealed partial class JsonReader : LibraryObject
             case '{':
                 _position++;
                 SkipBlank();
-                Open(
-                    meter, (_hooks & (int)JsonHooks.Pairs) != 0
-                    ? new ListObject(meter)
-                    : new DictObject(meter), "object");
+                Open(meter, (_hooks & (int)JsonHooks.Pairs) != 0 ? new ListObject(meter) : NewDict(meter), "object");
                 if (Next == '}') return CloseObject();
                 ReadKey(meter);
                 return JsonHooks.None;
@@ -178,6 +175,15 @@ internal sealed partial class JsonReader : LibraryObject
             default:
                 return ReadWord(meter);
         }
+    }
+
+    /// <summary>The objects in an array usually have the same members, so each gets room for as many as the one before it.</summary>
+    private DictObject NewDict(Meter meter)
+    {
+        var dict = new DictObject(meter);
+        if (_depth > 0 && _open![2 * _depth - 2].Ref is ListObject { Items: [.., { Ref: DictObject previous }] })
+            dict.Reserve(meter, Math.Min(previous.Count, TableKeys.MaxReserved));
+        return dict;
     }
 
     private void Open(Meter meter, HeapObject container, string what)

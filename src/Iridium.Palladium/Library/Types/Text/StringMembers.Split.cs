@@ -15,7 +15,7 @@ internal static partial class StringMembers
         long max = call.Integer(2);
         if (max < 0) max = long.MaxValue;
         call.Work(text.Length / 8);
-        var parts = new ListObject(call.Meter);
+        var parts = new ListObject(call.Meter, text.Length < 16 ? 4 : 8);
         if (call[1].IsNone)
         {
             if (fromRight && max < long.MaxValue) SplitWordsRight(ref call, parts, text, max);
