@@ -19,6 +19,7 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
     private (long Count, string First) _skipped;
     private long _tried;
     private long _rejected;
+    private bool _hasTriedReplay;
     private long _replayed;
     private long _different;
 
@@ -41,6 +42,7 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
         if (outcome is null) Skip(history.Context.Id, "It is not waiting at a point where it can be upgraded.");
         else Add(history.Context.Id, outcome);
         if (outcome is not { Rejection: null } || calls == 0 || history.Context.Template.ProgramKind != ProgramKind.Service) return;
+        _hasTriedReplay |= history.Context.Template.IsDurable;
         InstanceHistory.Span recent = history.Recent(calls);
         Add(trial.ReplayCalls(recent.Snapshot, recent.Entries, calls));
         Add(PlanItemKind.Warning, trial.Warnings);
@@ -124,6 +126,7 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
             warnings.AddRange(candidate.Previous!.Template.Migrations.Except(candidate.Template.Migrations)
                 .Select(name => $"the rollback goes back past the migration {name}() and does not undo it; the earlier code gets the migrated state"));
         }
+        if (_hasTriedReplay && _replayed == 0) warnings.Add("no call could be replayed, so changed results do not show here; the replay needs calls since an instance's latest upgrade");
         if (_skipped.Count > 0) warnings.Add(Format($"{_skipped.Count:N0} of the picked instances could not be tried. {_skipped.First}"));
         return warnings.Select(warning => new PlanItem(PlanItemKind.Warning, warning));
     }

@@ -58,6 +58,18 @@ internal sealed class ProgramLoop
     /// <summary>The tasks that have not finished.</summary>
     public int TaskCount => Tasks?.Count ?? 0;
 
+    /// <summary>The coroutine of each of those tasks, and whether the task has been asked to cancel.</summary>
+    public Dictionary<GeneratorObject, bool> ListCoroutines()
+    {
+        Dictionary<GeneratorObject, bool> found = [];
+        for (int index = 0; Tasks is { } tasks && index < tasks.End; index++)
+        {
+            if (tasks.IsAt(index) && tasks.KeyAt(index).Ref is InstanceObject task && task.GetAttribute("_coro").Ref is GeneratorObject coroutine)
+                found[coroutine] = task.GetAttribute("_cancelling").Bits > 0;
+        }
+        return found;
+    }
+
     /// <summary>The callbacks that wait for a time, each with its arguments.</summary>
     public IEnumerable<(Value Callback, TupleObject Arguments)> TimedCallbacks =>
         from timer in Timers?.Items.ToArray() ?? []

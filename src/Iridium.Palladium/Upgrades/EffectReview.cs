@@ -10,7 +10,7 @@ internal sealed class EffectReview(ReportBuilder report)
 
     private readonly HashSet<Effect> _old = [], _new = [];
 
-    /// <param name="Details">Its time and arguments.</param>
+    /// <param name="Details">Its cron rule and delay, or the program that it watches.</param>
     private sealed record Effect(string Kind, string Function, string Details)
     {
         public override string ToString() => $"{Kind} for {Function}()";

@@ -18,6 +18,9 @@ internal sealed class MergedProgram
 
     /// <summary>Holds a script's frames while other code runs.</summary>
     private readonly ValueMachine _parked;
+
+    /// <summary>The frames of the tasks that a migration has cancelled.</summary>
+    private readonly HashSet<HeapObject> _cancelled = [];
     private MigrationRunner? _migrations;
 
     public MergedProgram(UpgradeRequest request, Machine machine, UpgradeLink link, UpgradeRunner runner, ReportBuilder report, ClassChanges classes)
@@ -52,7 +55,9 @@ internal sealed class MergedProgram
         _migrations = new MigrationRunner(_machine, old, _link, _runner, _report);
         foreach ((int module, string name) in pending)
         {
+            Dictionary<GeneratorObject, bool> tasks = new ProgramLoop(_machine).ListCoroutines();
             _migrations.Run(module, name);
+            ReportTasks(name, tasks);
             _report.Migrations.Add(name);
         }
         _runner.BeginStep();
@@ -77,11 +82,30 @@ internal sealed class MergedProgram
         _record.Retained.Clear();
         foreach ((int slot, Value origin, _) in variables.Removed.Where(variable => variable.Origin.IsBound && retention.Reached.Contains(variable.Slot)))
             _record.Retained[_link.KeyOf(slot)] = origin.IsInteger ? heaps.Structure.Digest(Values.Globals[slot]) : origin;
-        new WaitingCodeReview(Values, variables.ChangedConstants, _report).Run(_parked.CallsOf(default), retention.Walker.Objects);
+        new WaitingCodeReview(Values, variables.ChangedConstants, _report).Run(_parked.CallsOf(default), retention.Walker.Objects.OfType<GeneratorObject>().Where(frame => !_cancelled.Contains(frame)));
         new OldCodeReview(Values, heaps, _report).Run(retention);
         effects.ReviewTimers(calls.Where(call => !call.IsNew), _link, variables.ChangedConstants);
         WarnAboutDroppedFields(retention.Walker.Objects);
         return MoveTo(_link.Link(retention.Functions, retention.Globals, retention.Modules), slot => retention.Reached.Contains(slot) || slot < Values.Program.Own.Globals && !removed.Contains(slot));
+    }
+
+    /// <summary>Says which tasks a migration has cancelled or created. The plan does not run them, so it cannot show what they do.</summary>
+    private void ReportTasks(string migration, Dictionary<GeneratorObject, bool> before)
+    {
+        foreach ((GeneratorObject coroutine, bool isCancelled) in new ProgramLoop(_machine).ListCoroutines())
+        {
+            string task = coroutine.Body.Code.QualifiedName;
+            if (!before.TryGetValue(coroutine, out bool wasCancelled))
+            {
+                _report.Warnings.Add($"{migration}() starts a task for {task}(), which runs from its beginning right after the upgrade, including its host calls");
+            }
+            else if (isCancelled && !wasCancelled)
+            {
+                _report.Warnings.Add($"{migration}() cancels the task of {task}(), whose `except` and `finally` blocks then run");
+                GeneratorObject? frame = coroutine;
+                while (frame is { IsCompleted: false, IsRunning: false } && _cancelled.Add(frame)) frame = frame.Awaited.Ref as GeneratorObject;
+            }
+        }
     }
 
     private void Check(Retention retention, HashSet<int> removed)
@@ -119,11 +143,14 @@ internal sealed class MergedProgram
         StateCheck.CheckCall(call, live.PeekVariable(call.Function), Values.IsCallable(current) ? current : default);
     }
 
-    /// <summary>A migration can have moved the values, which cannot be observed.</summary>
+    /// <summary>A migration that mentions a field is taken to have moved its values.</summary>
     private void WarnAboutDroppedFields(IReadOnlyList<HeapObject> objects)
     {
-        if (_classes.DroppedFields.Count == 0 || _report.Migrations.Count > 0) return;
-        foreach (ClassObject type in objects.Select(item => item.Class).Where(_classes.DroppedFields.ContainsKey).Distinct())
+        if (_classes.DroppedFields.Count == 0) return;
+        ProgramCode program = Values.Program;
+        HashSet<string?> mentioned = [.. program.Functions.Where(function => _report.Migrations.Contains(function.Code.QualifiedName.Split('.')[0])).SelectMany(EncodedInstruction.AllOf)
+            .Where(instruction => instruction.KindOfD == Vm.Isa.OperandKind.Constant).Select(instruction => program.Constants[instruction.D].String)];
+        foreach (ClassObject type in objects.Select(item => item.Class).Where(_classes.DroppedFields.ContainsKey).Distinct().Where(type => !mentioned.Contains(_classes.DroppedFields[type])))
         {
             _report.Warnings.Add($"the dataclass {type.Name} no longer has the field `{_classes.DroppedFields[type]}`"
                 + (_classes.NewFields.GetValueOrDefault(type) is [var added, ..] ? $", and existing objects get the default for `{added}`; to rename a field, copy it in a @migration"

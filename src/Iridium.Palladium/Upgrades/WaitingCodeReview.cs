@@ -10,10 +10,10 @@ namespace Iridium.Palladium.Upgrades;
 internal sealed class WaitingCodeReview(ValueMachine machine, HashSet<int> changedConstants, ReportBuilder report)
 {
     /// <param name="frames">The calls that a script is in.</param>
-    /// <param name="objects">The objects that the state reaches.</param>
-    public void Run(IEnumerable<TracebackEntry> frames, IEnumerable<HeapObject> objects)
+    /// <param name="generators">The coroutines and generators that the state reaches.</param>
+    public void Run(IEnumerable<TracebackEntry> frames, IEnumerable<GeneratorObject> generators)
     {
-        var suspended = objects.OfType<GeneratorObject>().Where(one => one is { IsCompleted: false, IsRunning: false })
+        var suspended = generators.Where(one => one is { IsCompleted: false, IsRunning: false })
             .Select(one => new TracebackEntry(one.Body.Number, one.HasStarted ? Math.Max(0, one.Instruction - 1) : 0));
         foreach ((int number, int instruction) in frames.Concat(suspended).Distinct())
         {
