@@ -47,7 +47,7 @@ internal sealed partial class FunctionCompiler
         else Check(register, _scope.Mangle(id));
     }
 
-    /// <summary>Like <see cref="Operand"/>, for a truth test. A growing string is true as it is.</summary>
+    /// <summary>Like <see cref="Operand"/>, for a truth test or <c>len</c>, which take a growing string as it is.</summary>
     private int TruthOperand(Expression expression)
     {
         if (expression is not Expression.Name name || !IsAccumulator(name.Id) || _scope.Kind is ScopeKind.Class || _scope.IsBoundInClass(name.Id))
@@ -57,6 +57,22 @@ internal sealed partial class FunctionCompiler
         if (register >= 0) Check(register, _scope.Mangle(name.Id));
         else Emit(Opcode.Getglobal, register = Temporary(), d: Image.Global(_module.GlobalsNumber, _scope.Mangle(name.Id)));
         return register;
+    }
+
+    /// <summary>Compiles <c>len(text)</c> without ending the string's growth. It calls the built-in itself, because no other code may see one.</summary>
+    private bool TryCallLength(Expression.Call call, int callee)
+    {
+        if (call is not { Function: Expression.Name { Id: "len" }, Arguments: [{ Kind: ArgumentKind.Positional, Value: Expression.Name text }] }
+            || !IsAccumulator(text.Id) || _scope.Kind is ScopeKind.Class || _scope.Find("len") is not null
+            || (_module.Names.Module.UseOf("len") & NameUse.Bound) != 0 || _module.Module.HasStarImport)
+            return false;
+        Emit(Opcode.Prelude, callee, d: StringConstant("len"));
+        int argument = Temporary();
+        Move(argument, TruthOperand(text));
+        At(call.Span);
+        Emit(Opcode.Callv, callee, 1, 0, -1);
+        _top = callee + 1;
+        return true;
     }
 
     /// <summary>Leaves plain strings in the module's variables, for the host and for later versions of the program.</summary>

@@ -161,7 +161,10 @@ internal static partial class PlainData
     /// <summary>Charges for comparing strings, bytes or large integers, by the length of the shorter one.</summary>
     internal static void ChargeForComparison(Meter meter, Value left, Value right)
     {
-        if (SizeOf(left) is >= 128 and var size) meter.Work(Math.Min(size, SizeOf(right)) / 128);
+        if (SizeOf(left) is >= 128 and var size && !DifferEarly(left, right)) meter.Work(Math.Min(size, SizeOf(right)) / 128);
+
+        static bool DifferEarly(Value left, Value right) =>
+            left.Ref is string a && right.Ref is string { Length: >= 64 } b && !a.AsSpan(0, 64).SequenceEqual(b.AsSpan(0, 64));
 
         static long SizeOf(Value value) => value.Ref switch
         {

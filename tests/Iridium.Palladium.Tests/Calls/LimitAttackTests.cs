@@ -85,6 +85,12 @@ public sealed class LimitAttackTests
     [InlineData("s = set(range(50_000))\nwhile s: s.pop()")]
     [InlineData("d = dict.fromkeys(range(50_000))\nwhile d: del d[next(iter(d))]")]
     [InlineData("import hashlib\nh = hashlib.sha256()\nfor _ in range(5000):\n    h.update(b'a' * 64)\n    h.digest()")]
+    [InlineData("text = ''\nwhile len(text) < 500_000: text += 'a😀' * 10")]
+    [InlineData("b = bytearray(1_000_000)\nwhile b: del b[:50]")]
+    [InlineData("s = set(range(50_000))\nfor i in range(5000): s ^= {i, -i - 1}")]
+    [InlineData("k = dict.fromkeys(range(50_000)).keys()\nfor i in range(5000): k & {i}, {i} & k, {i} <= k, k.isdisjoint({i})")]
+    [InlineData("a, b = 'a' * 1_000_000, 'b' * 1_000_000\nfor _ in range(5000): a == b, a < b, a.isdigit()")]
+    [InlineData("import random\nw = list(range(1, 50_000))\nfor _ in range(5000): random.choices(w, cum_weights=w)")]
     public void Linear_work_has_a_linear_price(string script) => Start(script);
 
     [Theory]

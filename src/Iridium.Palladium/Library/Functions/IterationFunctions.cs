@@ -35,6 +35,8 @@ internal static class IterationFunctions
                 return call.Meter.CodePoints.Length(text);
             case HeapObject { PlainLength: >= 0 and var length } item when !item.Class.Has(ClassTraits.Length):
                 return length;
+            case GrowingString growing:
+                return growing.Length(call.Meter);
         }
         Value method = call.Machine.FindMember(value, "__len__");
         if (!method.IsBound) return call.Raise(ErrorKind.TypeError, $"object of type '{Classes.Of(value).FullName}' has no len()");

@@ -18,6 +18,9 @@ internal sealed class GrowingString(string head) : HeapObject(Classes.Object)
 
     private int _tailBytes;
 
+    /// <summary>The surrogate pairs that end in the first code units of the tail. It is a cache: appending has paid for the scan.</summary>
+    private (int Units, int Pairs) _counted;
+
     internal override long Size => 96 + _tail!.Length;
 
     private ReadOnlySpan<char> Tail => MemoryMarshal.Cast<byte, char>(_tail.AsSpan(0, _tailBytes));
@@ -30,6 +33,16 @@ internal sealed class GrowingString(string head) : HeapObject(Classes.Object)
 
     /// <summary>Reads a variable for the host, without changing the program's state.</summary>
     public static Value Peek(Value variable) => variable.Ref is GrowingString growing ? string.Concat(growing._head, growing.Tail) : variable;
+
+    /// <summary>Returns the number of code points.</summary>
+    public int Length(Meter meter)
+    {
+        ReadOnlySpan<char> tail = Tail;
+        for (int offset = _counted.Units; offset < tail.Length; offset++)
+            if (char.IsLowSurrogate(tail[offset]) && char.IsHighSurrogate(offset > 0 ? tail[offset - 1] : _head[^1])) _counted.Pairs++;
+        _counted.Units = tail.Length;
+        return meter.CodePoints.Length(_head) + tail.Length - _counted.Pairs;
+    }
 
     public GrowingString Append(Meter meter, string part)
     {
@@ -56,7 +69,7 @@ internal sealed class GrowingString(string head) : HeapObject(Classes.Object)
             growing._head.CopyTo(room);
             growing.Tail.CopyTo(room[growing._head.Length..]);
         });
-        (_tail, _tailBytes) = ([], 0);
+        (_tail, _tailBytes, _counted) = ([], 0, default);
         return _head;
     }
 }

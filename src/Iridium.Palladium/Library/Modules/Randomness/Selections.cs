@@ -82,6 +82,8 @@ internal static class Selections
         long all = CountOf(ref call, population);
         if (all < 0) return call.Defer("random_choices", call[0], population, call[2], call[3], call[4]);
         long count = Math.Max(0, call.Integer(4));
+        if (call[2].IsNone && call[3].Ref is ListObject { Count: > 64 } cumulative && cumulative.Count == all && count < all / 64)
+            return ChooseFew(ref call, cumulative, count);
         double[]? sums = Accumulate(ref call, (int)Math.Min(all, int.MaxValue));
         if (sums is null && call.Machine.Outcome != NativeOutcome.Nothing) return default;
         if (all == 0 && count > 0) return call.Raise(ErrorKind.IndexError, "list index out of range");
@@ -91,10 +93,24 @@ internal static class Selections
         for (long index = 0; index < count; index++)
         {
             double drawn = twister.NextFloat();
-            long chosen = sums is null ? (long)Math.Floor(drawn * all) : Find(sums, drawn * sums[^1]);
+            long chosen = sums is null ? (long)Math.Floor(drawn * all) : Find(sums, sums.Length, static (sums, index) => sums[index], drawn * sums[^1]);
             result[(int)index] = ItemOf(ref call, population, chosen);
         }
         return result;
+    }
+
+    /// <summary>Searches long cumulative weights in place: scripts supply them so that a choice takes logarithmic time.</summary>
+    private static Value ChooseFew(ref NativeCall call, ListObject sums, long count)
+    {
+        double total = CheckTotal(WeightOf(sums[sums.Count - 1]));
+        call.Work(count * BitOperations.Log2((uint)sums.Count));
+        Value[] result = call.Meter.NewArray<Value>(count);
+        foreach (ref Value item in result.AsSpan())
+        {
+            double drawn = RandomModule.Self(ref call).Twister.NextFloat() * total;
+            item = ItemOf(ref call, call[1], Find(sums, sums.Count, static (sums, index) => WeightOf(sums[index]), drawn));
+        }
+        return ListObject.FromChargedArray(call.Meter, result);
     }
 
     /// <summary>Returns the cumulative weights, or null if the choice is uniform or an exception was raised.</summary>
@@ -117,25 +133,29 @@ internal static class Selections
         double sum = 0;
         for (int index = 0; index < count; index++)
         {
-            Value weight = PlainData.Unwrap(weights[index]);
-            if (!PlainData.IsNumber(weight))
-                throw ProgramErrors.Type($"weights must be int or float in Iridium, not {Classes.Of(weight).FullName}");
-            double number = weight.IsFloat ? weight.Float : PlainData.ToFloat(PlainData.Integer(weight));
+            double number = WeightOf(weights[index]);
             sums[index] = sum = place == 2 ? sum + number : number;
         }
-        if (count > 0 && !(sum > 0)) throw ProgramErrors.Value("Total of weights must be greater than zero");
-        return double.IsFinite(sum) ? sums : throw ProgramErrors.Value("Total of weights must be finite");
+        if (count > 0) CheckTotal(sum);
+        return sums;
     }
 
+    private static double WeightOf(Value weight) => (weight = PlainData.Unwrap(weight)).IsFloat ? weight.Float
+        : PlainData.IsNumber(weight) ? PlainData.ToFloat(PlainData.Integer(weight))
+        : throw ProgramErrors.Type($"weights must be int or float in Iridium, not {Classes.Of(weight).FullName}");
+
+    private static double CheckTotal(double total) => !(total > 0) ? throw ProgramErrors.Value("Total of weights must be greater than zero")
+        : double.IsFinite(total) ? total : throw ProgramErrors.Value("Total of weights must be finite");
+
     /// <summary>Returns the first item whose cumulative weight is greater, or the last item.</summary>
-    private static int Find(double[] sums, double wanted)
+    private static int Find<T>(T sums, int count, Func<T, int, double> sumAt, double wanted)
     {
         int low = 0;
-        int high = sums.Length - 1;
+        int high = count - 1;
         while (low < high)
         {
             int middle = (low + high) / 2;
-            if (wanted < sums[middle]) high = middle;
+            if (wanted < sumAt(sums, middle)) high = middle;
             else low = middle + 1;
         }
         return low;

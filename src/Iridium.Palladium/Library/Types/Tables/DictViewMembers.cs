@@ -29,7 +29,8 @@ internal static class DictViewMembers
         foreach (string name in new[] { "__eq__", "__ne__", "__lt__", "__le__", "__gt__", "__ge__" })
             table.Add(name, "self, value, /", (ref call) => Compare(ref call, name));
         table.Add("isdisjoint", "self, other, /", static (ref call) =>
-            TryMakeSet(ref call, call[0], out SetObject set) ? CallMember(ref call, "isdisjoint", set, call[1]) : default);
+            (Common(ref call) ?? default).Ref is SetObject common ? common.Count == 0
+            : TryMakeSet(ref call, call[0], out SetObject set) ? CallMember(ref call, "isdisjoint", set, call[1]) : default);
         return table;
     }
 
@@ -54,6 +55,7 @@ internal static class DictViewMembers
     {
         if (!Iterables.IsIterable(call.Machine, left))
             return call.Raise(ErrorKind.TypeError, $"'{Classes.Of(left).FullName}' object is not iterable");
+        if (name == "and" && Common(ref call) is { } common) return common;
         string method = name switch
         {
             "or" => "union", "and" => "intersection", "sub" => "difference", _ => "symmetric_difference",
@@ -64,9 +66,16 @@ internal static class DictViewMembers
     private static Value Compare(ref NativeCall call, string name)
     {
         if (call[1].Ref is not SetObject and not DictViewObject) return SingletonObject.NotImplemented;
+        if (name == "__ge__" && (Common(ref call) ?? default).Ref is SetObject common) return common.Count == TableOf(call[1])!.Count;
         return TryMakeSet(ref call, call[0], out SetObject left) && TryMakeSet(ref call, call[1], out SetObject right)
             ? CallMember(ref call, name, left, right) : default;
     }
+
+    /// <summary>Intersects a large view of keys with a few keys without copying it; null for other operands, or if user code must compare.</summary>
+    private static Value? Common(ref NativeCall call) => TableOf(call[0]) is { } large && TableOf(call[1]) is { } small && small.Count < large.Count / 16
+        ? SetMembers.TryIntersectWithSmall(call.Meter, large, small) : null;
+
+    private static HashTable? TableOf(Value keys) => keys.Ref is DictViewObject view && view.Class == DictViewObject.Keys ? view.Dict : keys.Ref as SetObject;
 
     /// <returns>False if the prelude must build the set, after which it retries the call.</returns>
     private static bool TryMakeSet(ref NativeCall call, Value source, out SetObject set)

@@ -79,10 +79,10 @@ internal static class SetMembers
             return;
         }
         table.Add($"__i{symbol}__", "self, value, /", (ref call) => IsSet(call[1])
-            ? Replace(ref call, Combine(ref call, Self(ref call), call[1], combination), call[0])
+            ? TryToggleFew(ref call, combination) ? call[0] : Replace(ref call, Combine(ref call, Self(ref call), call[1], combination), call[0])
             : SingletonObject.NotImplemented);
         table.Add(change, takesOne ? "self, other, /" : "self, /, *others", (ref call) =>
-            Replace(ref call, CombineAll(ref call, combination, method), Value.None));
+            TryToggleFew(ref call, combination) ? Value.None : Replace(ref call, CombineAll(ref call, combination, method), Value.None));
     }
 
     private static SetObject Self(ref NativeCall call) => call.Object<SetObject>(0);
@@ -247,7 +247,7 @@ internal static class SetMembers
     }
 
     /// <summary>The members of a small set that a large one has too, in the large one's order; null if the program has to compare.</summary>
-    private static Value? TryIntersectWithSmall(Meter meter, SetObject large, SetObject small)
+    internal static Value? TryIntersectWithSmall(Meter meter, HashTable large, HashTable small)
     {
         meter.Work(4L * small.Count);
         small.ChargeForDeletedEntries(meter);
@@ -259,9 +259,26 @@ internal static class SetMembers
             if (found >= 0) common.Add((found, index));
         }
         common.Items.Sort();
-        var result = new SetObject(meter, large.IsFrozen);
+        var result = new SetObject(meter, large is SetObject { IsFrozen: true });
         foreach ((_, int index) in common) result.AddFrom(meter, small, index);
         return result;
+    }
+
+    /// <summary>Applies <c>^=</c> in place if the other set is much smaller, so that it takes only as long as that set.</summary>
+    private static bool TryToggleFew(ref NativeCall call, Combination combination)
+    {
+        SetObject set = Self(ref call);
+        if (combination != Combination.SymmetricDifference || call[1].Ref is not SetObject other || other.Count >= set.Count / 16) return false;
+        call.Work(2L * other.End);
+        int[] found = call.Meter.Scratch<int>(other.End);
+        for (int index = 0; index < other.End; index++)
+            if (other.IsAt(index) && !set.TryFind(call.Meter, other.KeyAt(index), out found[index])) return false;
+        // Adding can move entries, so it comes last.
+        for (int index = 0; index < other.End; index++)
+            if (other.IsAt(index) && found[index] >= 0 && set.IsAt(found[index])) set.RemoveAt(call.Meter, found[index]);
+        for (int index = 0; index < other.End; index++)
+            if (other.IsAt(index) && found[index] < 0) set.AddFrom(call.Meter, other, index);
+        return true;
     }
 
     /// <summary>Adds the keys of one set that are, or are not, in another.</summary>

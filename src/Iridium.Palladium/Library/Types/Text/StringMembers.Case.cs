@@ -141,9 +141,12 @@ internal static partial class StringMembers
     private static Value All(ref NativeCall call, Func<int, bool> kind)
     {
         string text = call.String(0);
-        call.Work(text.Length);
-        for (int offset = 0; offset < text.Length; offset += CodePoints.IsPair(text, offset) ? 2 : 1)
+        for (int offset = 0, paid = 0; offset < text.Length; offset += CodePoints.IsPair(text, offset) ? 2 : 1)
+        {
+            // In blocks, because the first characters often decide.
+            if (offset >= paid) call.Work((paid = Math.Min(text.Length, offset + 64)) - offset);
             if (!kind(Characters.CodeAt(text, offset))) return false;
+        }
         return text.Length > 0;
     }
 }
