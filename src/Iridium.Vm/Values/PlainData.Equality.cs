@@ -25,7 +25,7 @@ internal static partial class PlainData
             if (right.Ref is string other)
             {
                 equal = text == other;
-                if (text.Length == other.Length) meter.Work(text.Length / 64);
+                if (text.Length == other.Length && text.Length >= 64) ChargeForComparison(meter, left, right);
                 return true;
             }
         }
