@@ -4,6 +4,7 @@ using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
+using Iridium.Vm.Values;
 
 namespace Iridium.Actors.Runtime;
 
@@ -18,6 +19,10 @@ internal sealed class ProgramMachine
     private readonly long _fuelOffset;
     private long _callBegan;
     private long _liveBytes;
+    /// <summary>What has become unreachable since the machine last dropped its stale references, which may still keep it alive.</summary>
+    private long _garbageBytes;
+
+    private long _chargedWhenMeasured;
     private long _usedWhenMeasured;
     private long _measureInterval = MinMeasureInterval;
 
@@ -176,12 +181,24 @@ internal sealed class ProgramMachine
     public long EstimateLiveBytes()
     {
         if (Calls is null) return Machine.HeapBytes + (long)sizeof(int) * Machine.Stack.Length;
-        long used = Machine.Values!.Meter.Used;
-        if (Math.Abs(used - _usedWhenMeasured) < Math.Max(_measureInterval, _liveBytes / 2)) return _liveBytes;
-        long before = _liveBytes;
-        (_liveBytes, _usedWhenMeasured) = (Calls.MeasureLiveBytes(), used);
-        _measureInterval = _liveBytes - before > _measureInterval / 4 ? MinMeasureInterval : Math.Min(2 * _measureInterval, MaxMeasureInterval);
-        return _liveBytes;
+        ValueMachine values = Machine.Values!;
+        (long used, long charged) = (values.Meter.Used, values.Meter.TotalBytes);
+        // One instruction can replace garbage by as many live bytes, which only the total shows.
+        long change = Math.Max(Math.Abs(used - _usedWhenMeasured), Math.Abs(charged - _chargedWhenMeasured));
+        if (change >= Math.Max(_measureInterval, _liveBytes / 2))
+        {
+            long before = _liveBytes;
+            (_liveBytes, _usedWhenMeasured, _chargedWhenMeasured) = (Calls.MeasureLiveBytes(), used, charged);
+            _measureInterval = _liveBytes - before > _measureInterval / 4 ? MinMeasureInterval : Math.Min(2 * _measureInterval, MaxMeasureInterval);
+            _garbageBytes += Math.Max(0, change - (_liveBytes - before));
+        }
+        if (_garbageBytes >= MaxMeasureInterval)
+        {
+            values.ReleaseGarbage();
+            _garbageBytes = 0;
+        }
+        // The node reserves twice the estimate, and the second half is for a snapshot.
+        return Math.Max(_liveBytes, Calls.UndoBytes / 2) + (values.StackBytes > MinMeasureInterval ? values.StackBytes : 0);
     }
 
     public MachineState Save()

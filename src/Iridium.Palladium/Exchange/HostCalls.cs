@@ -12,7 +12,8 @@ namespace Iridium.Palladium.Exchange;
 /// <param name="program">Identifies the program in idempotency keys.</param>
 internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<string, ClassObject?> findClass, Guid program)
 {
-    private (ExceptionObject Seen, Exception Cause)? _lastFailure;
+    /// <summary>The reference is weak, because the program can attach any amount of uncounted memory to the exception.</summary>
+    private (WeakReference Seen, Exception Cause)? _lastFailure;
 
     /// <summary>Identifies the program in idempotency keys.</summary>
     public Guid Program => program;
@@ -176,7 +177,7 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
         catch (Exception failure) when (failure is HostException or ArgumentException or InvalidDataException)
         {
             var seen = new ExceptionObject((failure as HostException)?.Class ?? ProgramsModule.HostError, failure.Message);
-            _lastFailure = (seen, failure.InnerException ?? failure);
+            _lastFailure = (new WeakReference(seen), failure.InnerException ?? failure);
             return new HostReply.Failure(seen);
         }
     }
@@ -200,7 +201,7 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
         : new HostReply.Failure(data.Type == HostResultData.Cancelled.Type ? new ExceptionObject(TasksModule.CancelledError) : new ExceptionObject(ClassOf(data.Type), data.Message));
 
     /// <summary>Returns the host function's .NET exception that caused an uncaught exception, if any.</summary>
-    public Exception? CauseOf(ExceptionObject uncaught) => _lastFailure is var (seen, cause) && seen == uncaught ? cause : null;
+    public Exception? CauseOf(ExceptionObject uncaught) => _lastFailure is var (seen, cause) && seen.Target == uncaught ? cause : null;
 
     /// <summary>An exception of another program that has no class here is a HostError.</summary>
     private ClassObject ClassOf(string name)

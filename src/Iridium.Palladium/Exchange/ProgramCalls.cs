@@ -270,6 +270,9 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     /// <summary>The bytes of all reachable objects. Measuring costs no fuel, and the program cannot observe it.</summary>
     internal long MeasureLiveBytes() => MemoryCounter.Measure(Values);
 
+    /// <summary>The size of the snapshot by which a call is undone. It can be of a much larger state than the current one.</summary>
+    internal int UndoBytes => _undo?.SnapshotBytes ?? 0;
+
     private ClassObject? FindClass(string name) =>
         Values.FindVariable(name).Ref as ClassObject
         ?? Values.Modules.Where(module => module is not null).Select(module => Values.FindInModule(module!, name).Ref as ClassObject)

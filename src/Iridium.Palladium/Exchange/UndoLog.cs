@@ -45,6 +45,8 @@ internal sealed class UndoLog(Machine machine, long callFuel)
 
     public bool HasSnapshot => _snapshot is not null;
 
+    public int SnapshotBytes => _snapshot?.Length ?? 0;
+
     /// <summary>Marks the point that <see cref="BeforeCall"/> returns to.</summary>
     public void BeginCall()
     {

@@ -29,6 +29,7 @@ public sealed class Meter
     private long _scratchBytes;
     private int _deepestNesting;
     private int _identities;
+    private CodePoints? _codePoints;
     private Dictionary<HeapObject, int>? _shared;
 
     internal Meter(long limitBytes, int seed, long maxWork = Isa.Limits.DefaultInstructionFuel)
@@ -54,7 +55,10 @@ public sealed class Meter
     internal bool HasOldHashes { get; init; }
 
     /// <summary>The program's cache for indexing strings by code point.</summary>
-    internal CodePoints CodePoints => field ??= new();
+    internal CodePoints CodePoints => _codePoints ??= new();
+
+    /// <summary>Drops the caches that can keep uncounted memory alive.</summary>
+    internal void DropCaches() => (_arrayPool, _codePoints) = (null, null);
 
     /// <summary>The bytes that were live at the last recount, plus the bytes charged since then.</summary>
     public long Used { get; private set; }
@@ -337,7 +341,7 @@ public sealed class Meter
     /// </summary>
     private void RecountLive()
     {
-        _arrayPool = null;
+        DropCaches();
         if (Recount is null) return;
         long held = Used - _before;
         _before = Recount();

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Iridium.Vm.Values;
 
 /// <remarks>Operations that the host performs between calls.</remarks>
@@ -37,6 +39,24 @@ public sealed unsafe partial class ValueMachine
         Globals.AsSpan().Clear();
         Stack.AsSpan().Clear();
         Result = default;
+    }
+
+    /// <summary>The memory of the register and frame arrays, which no count includes and which stay as large as the deepest call made them.</summary>
+    internal long StackBytes => (long)Stack.Length * Unsafe.SizeOf<Value>() + (long)Frames.Length * Unsafe.SizeOf<Frame>();
+
+    /// <summary>
+    /// Drops the references by which dead registers and caches keep unreachable objects alive. A snapshot holds none of them, so the
+    /// program cannot observe this. Call it only between slices.
+    /// </summary>
+    internal void ReleaseGarbage()
+    {
+        _native = default;
+        ClearDeadSlots();
+        InvalidateLookups();
+        Array.Fill(Caches, InlineCache.EmptyPage);
+        Array.Clear(_given);
+        if (!HasPending) (_raised, _callee, _arguments, _keywords) = (null, default, [], null);
+        Meter.DropCaches();
     }
 
     private bool IsReporting => Array.FindIndex(Frames, 0, Depth + 1, static frame => frame.Kind == ReturnKind.Report) >= 0;
