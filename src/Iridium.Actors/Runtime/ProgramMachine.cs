@@ -19,6 +19,7 @@ internal sealed class ProgramMachine
     private readonly long _fuelOffset;
     private long _callBegan;
     private long _liveBytes;
+
     /// <summary>What has become unreachable since the machine last dropped its stale references, which may still keep it alive.</summary>
     private long _garbageBytes;
 

@@ -18,7 +18,10 @@ internal sealed class NativeSweep
     private const int FuelOfCall = 3;
 
     /// <summary>The tolerance for each call in a loop. With <see cref="FuelOfCall"/>, the cheapest call may take 0.9 µs.</summary>
-    private const double FixedSlackNanoseconds = 300;
+    private const double SmallSlackNanoseconds = 300;
+
+    /// <summary>The same for the largest arguments. It is less than one vectorized pass over them takes.</summary>
+    private const double LargeSlackNanoseconds = 8000;
 
     private const int ShortLoop = 8, LongLoop = 128;
 
@@ -168,7 +171,8 @@ internal sealed class NativeSweep
         bool isSmall = call.All(sample => sample?.IsLarge != true);
         if (_isFull && Delay(cost) > (isSmall ? 200_000 : 50_000) && (Delay(cost) > 200_000 || cost.Nanoseconds > 2.5 * Measure(function, call, size / 4).Nanoseconds))
             return $"takes {cost.Nanoseconds / 1000:F0} µs, but is charged {cost.Fuel} fuel";
-        if (_isFull && isSmall && FixedExcess(function, call, cost) is { } slow) return slow;
+        if (_isFull && (isSmall || size == _sizes[^1]) && ExcessInLoops(function, call, size, cost, isSmall ? SmallSlackNanoseconds : LargeSlackNanoseconds) is { } slow)
+            return slow;
         if (!cost.Result.IsBound || cost.Kept < 0 || cost.Allocated < 2 * cost.Kept + 2 * slack) return null;
         Value[] arguments = ArgumentsOf(call, size);
         long before = _machine.Count(arguments);
@@ -181,15 +185,15 @@ internal sealed class NativeSweep
     /// The time of one short call is mostly that of cold caches, and is hidden by the fuel of the code that makes the call. So a suspect
     /// is measured in loops, from which an empty loop is subtracted.
     /// </summary>
-    private string? FixedExcess(SweptFunction function, Sample[] call, Cost cost)
+    private string? ExcessInLoops(SweptFunction function, Sample[] call, int size, Cost cost, double slack)
     {
         foreach (int repetitions in (int[])[0, ShortLoop, LongLoop, LongLoop, LongLoop])
         {
-            if (repetitions > 0) cost = Measure(function, call, ArgumentsOf(call, 0), repetitions);
+            if (repetitions > 0) cost = Measure(function, call, ArgumentsOf(call, size), repetitions);
             (Cost empty, int calls) = (_empty[repetitions], Math.Max(1, repetitions));
             cost = cost with { Nanoseconds = (cost.Nanoseconds - empty.Nanoseconds) / calls, Fuel = (cost.Fuel - empty.Fuel + calls - 1) / calls + FuelOfCall };
             double price = repetitions == LongLoop ? NanosecondsPerFuel() : QuietNanosecondsPerFuel;
-            if (cost.Nanoseconds - price * cost.Fuel <= FixedSlackNanoseconds) return null;
+            if (cost.Nanoseconds - price * cost.Fuel <= slack) return null;
         }
         return $"takes {cost.Nanoseconds:F0} ns in a loop, but is charged {cost.Fuel} fuel";
     }
