@@ -4,7 +4,6 @@ using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
-using Iridium.Vm.Values;
 
 namespace Iridium.Actors.Runtime;
 
@@ -182,8 +181,7 @@ internal sealed class ProgramMachine
     public long EstimateLiveBytes()
     {
         if (Calls is null) return Machine.HeapBytes + (long)sizeof(int) * Machine.Stack.Length;
-        ValueMachine values = Machine.Values!;
-        (long used, long charged) = (values.Meter.Used, values.Meter.TotalBytes);
+        (long used, long charged) = (Machine.Values!.Meter.Used, Calls.ChargedBytes);
         // One instruction can replace garbage by as many live bytes, which only the total shows.
         long change = Math.Max(Math.Abs(used - _usedWhenMeasured), Math.Abs(charged - _chargedWhenMeasured));
         if (change >= Math.Max(_measureInterval, _liveBytes / 2))
@@ -195,11 +193,11 @@ internal sealed class ProgramMachine
         }
         if (_garbageBytes >= MaxMeasureInterval)
         {
-            values.ReleaseGarbage();
+            Calls.ReleaseGarbage();
             _garbageBytes = 0;
         }
         // The node reserves twice the estimate, and the second half is for a snapshot.
-        return Math.Max(_liveBytes, Calls.UndoBytes / 2) + (values.StackBytes > MinMeasureInterval ? values.StackBytes : 0);
+        return Math.Max(_liveBytes, Calls.UndoBytes / 2) + (Calls.StackBytes > MinMeasureInterval ? Calls.StackBytes : 0);
     }
 
     public MachineState Save()

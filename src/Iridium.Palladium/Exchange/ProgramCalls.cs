@@ -273,6 +273,15 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     /// <summary>The size of the snapshot by which a call is undone. It can be of a much larger state than the current one.</summary>
     internal int UndoBytes => _undo?.SnapshotBytes ?? 0;
 
+    /// <inheritdoc cref="Meter.TotalBytes"/>
+    internal long ChargedBytes => Values.Meter.TotalBytes;
+
+    /// <inheritdoc cref="ValueMachine.StackBytes"/>
+    internal long StackBytes => Values.StackBytes;
+
+    /// <inheritdoc cref="ValueMachine.ReleaseGarbage"/>
+    internal void ReleaseGarbage() => Values.ReleaseGarbage();
+
     private ClassObject? FindClass(string name) =>
         Values.FindVariable(name).Ref as ClassObject
         ?? Values.Modules.Where(module => module is not null).Select(module => Values.FindInModule(module!, name).Ref as ClassObject)
