@@ -22,9 +22,8 @@ public sealed class MemoryEstimateTests
                 global kept
                 kept = bytes(size)
             def waste(size): bytes(size)
-            def deep(depth):
-                sys.setrecursionlimit(100_000)
-                return depth and deep(depth - 1)
+            sys.setrecursionlimit(100_000)
+            def deep(depth): return depth and deep(depth - 1)
             def use(unused):
                 global kept
                 a = b = c = text = kept = "a" * 3_000_000
