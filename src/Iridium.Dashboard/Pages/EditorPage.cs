@@ -62,7 +62,7 @@ internal static class EditorPage
         string deploy = visit.Link("deploy", ("name", visit.Text("name")), ("file", visit.Text("file")), ("version", visit.Count("version")));
         return H($"""
             {PlanView.Render(visit, plan)}
-            {When(plan.ToVersion != plan.FromVersion && plan.Rejected == 0, $"""
+            {When(plan.ToVersion != plan.FromVersion && plan is { Rejected: 0, StartFailure: null }, $"""
               <div class="row end">{When(plan.FromVersion > 0, $"""<label class="check">Canary <input type="number" name="canary" min="1" max="99" placeholder="All"> % of keys</label>""")}
               <button class="primary" formaction="{deploy}">Deploy version {plan.ToVersion}</button></div>
               """)}

@@ -8,7 +8,8 @@ internal static class PlanView
     private const int MaxShown = 10;
 
     public static Html Render(Visit visit, DeploymentPlan plan) =>
-        plan.FromVersion == 0 ? H($"""<div class="notice">This creates the deployment <code>{plan.Deployment}</code>. The first call to a key creates its instance.</div>""")
+        plan.StartFailure is { } failure ? Problem("The top-level code fails in a new instance.", failure)
+        : plan.FromVersion == 0 ? H($"""<div class="notice">This creates the deployment <code>{plan.Deployment}</code>. The first call to a key creates its instance.</div><ul class="plan">{Each(plan.Items, Item)}</ul>""")
         : plan.FromVersion == plan.ToVersion ? H($"""<div class="notice">Version {plan.FromVersion} has this source already.</div>""")
         : H($"""
             {Verdict(plan)}

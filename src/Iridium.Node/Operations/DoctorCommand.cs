@@ -157,7 +157,7 @@ internal sealed class DoctorCommand(NodeSettings settings, Config file, TextWrit
         {
             (null, null) => null,
             (null, _) => $"it uses TLS, and this node does not; {TlsOnAll}",
-            (_, null) => $"it accepts connections, but does not answer a TLS handshake; {TlsOnAll}",
+            (_, null) => $"it accepts connections, but does not reply to a TLS handshake; {TlsOnAll}",
             _ => _certificate.WhyNotTrusted(presented) is { } distrust
                 ? $"its certificate is not valid under this node's authority ({distrust}); issue all from one `iridium certs` folder" : null,
         };

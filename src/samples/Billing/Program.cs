@@ -25,7 +25,7 @@ app.MapHealthChecks("/health");
 
 // begin-snippet: billing-sign-up
 // Each merchant is a tenant. It starts with the standard script, and can deploy its own through the API or the dashboard.
-app.MapPost("/merchants/{name}", async (string name, IIridiumClient iridium, IIridiumTenants tenants, IIridiumTokens tokens) =>
+app.MapPost("/merchants/{name:alpha:maxlength(128)}", async (string name, IIridiumClient iridium, IIridiumTenants tenants, IIridiumTokens tokens) =>
 {
     IIridiumClient merchant = iridium.ForTenant(name);
     if (await merchant.GetDeploymentAsync("subscription") is not null) return Results.Conflict($"The merchant {name} exists.");

@@ -53,6 +53,8 @@ public sealed class DashboardAccessTests(DashboardHost host)
 
         HttpResponseMessage plan = await client.PostAsync("ops/ui/plan?name=rates&file=rates.py&version=1", Form("source", "VAT = 20\nFEE = 1"));
         Assert.Contains("Deploy version 2", await plan.Content.ReadAsStringAsync());
+        string failing = await (await client.PostAsync("ops/ui/plan?name=rates&file=rates.py&version=1", Form("source", "VAT = 1 / 0"))).Content.ReadAsStringAsync();
+        Assert.Equal((true, false), (failing.Contains("ZeroDivisionError", StringComparison.Ordinal), failing.Contains("Deploy version", StringComparison.Ordinal)));
         foreach (HttpStatusCode expected in new[] { HttpStatusCode.OK, HttpStatusCode.Conflict })
             Assert.Equal(expected, (await client.PostAsync("ops/ui/deploy?name=rates&file=rates.py&version=1", Form("source", $"VAT = 20\nFEE = 1 # {expected}"))).StatusCode);
         Assert.Matches("(?s)removed.*VAT = 19.*added.*VAT = 20", await client.GetStringAsync("ops/ui/deployment?name=rates"));

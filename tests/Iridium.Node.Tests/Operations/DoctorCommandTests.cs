@@ -33,14 +33,14 @@ public sealed class DoctorCommandTests : IDisposable
     [InlineData("ours", "ours", ExitCode.Ok, "has not registered in this store")]
     [InlineData("ours", "theirs", ExitCode.Stopped, "not valid under this node's authority")]
     [InlineData(null, "ours", ExitCode.Stopped, "it uses TLS, and this node does not")]
-    [InlineData("ours", null, ExitCode.Stopped, "does not answer a TLS handshake")]
+    [InlineData("ours", null, ExitCode.Stopped, "does not reply to a TLS handshake")]
     public async Task It_compares_this_nodes_tls_with_its_peers(string? own, string? peers, ExitCode code, string finding)
     {
-        Task answering = AnswerAsync(peers);
+        Task replying = ReplyAsync(peers);
 
         await ExpectAsync(code, finding, Alone with { Tls = own is null ? null : _folder.File($"{own}/node"), Join = new Endpoint("127.0.0.1", ((IPEndPoint)_peer.LocalEndpoint).Port) });
 
-        await answering.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await replying.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 
     [Theory]
@@ -73,7 +73,7 @@ public sealed class DoctorCommandTests : IDisposable
     }
 
     /// <summary>Like a node, a peer without TLS closes a connection that starts with a handshake.</summary>
-    private async Task AnswerAsync(string? authority)
+    private async Task ReplyAsync(string? authority)
     {
         using TcpClient client = await _peer.AcceptTcpClientAsync();
         if (authority is null) return;
