@@ -250,29 +250,32 @@ internal sealed class ClassObject : HeapObject
     }
 
     /// <summary>Invalidates everything derived from members, in this class and all its subclasses.</summary>
-    internal void OnMembersChanged(Meter meter)
+    internal void OnMembersChanged(Meter meter, string name)
     {
-        InvalidateCaches(meter);
+        bool isSpecial = name is ['_', '_', .., '_', '_'];
+        InvalidateCaches(meter, isSpecial);
         if (_subclasses is null) return;
         var seen = new HashSet<ClassObject>();
         long steps = 0;
         for (var waiting = new Stack<ClassObject>(_subclasses); waiting.TryPop(out ClassObject? type); steps++)
         {
             if (!seen.Add(type)) continue;
-            type.InvalidateCaches(meter);
+            type.InvalidateCaches(meter, isSpecial);
             foreach (ClassObject subclass in type.Subclasses) waiting.Push(subclass);
         }
         // The first few steps are free.
         meter.Work(4 + 8 * steps);
     }
 
-    private void InvalidateCaches(Meter meter)
+    private void InvalidateCaches(Meter meter, bool isSpecial)
     {
         // Covers the lookups that refill the caches.
         meter.Work(Mro.Length / 16 * 64);
-        (_traits, _found, Instantiation, Initializer) = (default, null, default, null);
-        (LibraryCache, _generatedMethods) = (null, null);
-        IsConcrete = false;
+        (_found, LibraryCache, _generatedMethods) = (null, null, null);
+        // Only special members decide the rest, so a counter in a class does not slow down its instances.
+        if (!isSpecial) return;
+        meter.Work(4 * Mro.Length);
+        (_traits, Instantiation, Initializer, IsConcrete) = (default, default, null, false);
     }
 
     /// <summary>
