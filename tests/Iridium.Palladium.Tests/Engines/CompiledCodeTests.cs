@@ -134,6 +134,23 @@ public sealed class CompiledCodeTests
         Assert.Contains(machine.Values!.Program.Functions, function => function is { Compiled: not null, Code.Name: "deep" });
     }
 
+    [Fact]
+    public void A_presized_dict_does_not_outgrow_one_that_began_empty()
+    {
+        var meter = Meter.Unlimited();
+        for (int reserved = 1; reserved <= 16; reserved++)
+        {
+            (DictObject presized, DictObject grown) = (new DictObject(meter), new DictObject(meter));
+            presized.Reserve(meter, reserved);
+            for (int count = 1; count <= 40; count++)
+            {
+                presized.TrySet(meter, count, Value.None);
+                grown.TrySet(meter, count, Value.None);
+                if (count >= reserved) Assert.True(presized.Size <= grown.Size, $"{count} keys, room for {reserved}");
+            }
+        }
+    }
+
     /// <summary>Left to itself, .NET would translate a function on the thread that first calls it.</summary>
     [Fact]
     public void Machine_code_is_generated_by_the_thread_that_compiles()

@@ -366,11 +366,12 @@ internal abstract class HashTable : HeapObject
         if (_buckets is not null) Link(index);
     }
 
-    /// <summary>Compacts the table if many entries are deleted; otherwise doubles it.</summary>
+    /// <summary>Compacts the table if many entries are deleted; otherwise enlarges it.</summary>
     private void MakeRoom(Meter meter)
     {
-        // Many records have a few more than eight keys, and programs keep many records.
-        int capacity = Math.Max(4, Count <= _used / 2 ? _used : _used is >= 6 and <= WithoutBuckets ? 12 : 2 * _used);
+        // Many records have a few more than eight keys, and programs keep many records. A presized table joins the same steps.
+        int larger = _used is >= WithoutBuckets and < 12 ? 12 : (int)System.Numerics.BitOperations.RoundUpToPowerOf2((uint)_used + 1);
+        int capacity = Math.Max(4, Count <= _used / 2 ? _used : larger);
         meter.Take(EntryBytes * (capacity - _entries.Length));
         meter.Work(_used / 16 * 8);
         var entries = new Entry[capacity];
