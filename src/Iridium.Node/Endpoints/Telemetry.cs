@@ -28,6 +28,8 @@ internal static class Telemetry
             // Prometheus reserves the suffix _count for histograms, and promtool rejects these gauges of .NET.
             foreach (string gauge in (string[])["dotnet.assembly.count", "dotnet.process.cpu.count", "dotnet.timer.count"])
                 metrics.AddView(gauge, MetricStreamConfiguration.Drop);
+            // Two more tagged measurements for each request, for a figure that the rate and duration of requests imply (benchmark `telemetry`).
+            metrics.AddView("http.server.active_requests", MetricStreamConfiguration.Drop);
             if (IsExported("METRICS")) metrics.AddOtlpExporter("metrics", SettingsOf("METRICS"));
         });
         // Without a listener, creating an activity costs nothing.
