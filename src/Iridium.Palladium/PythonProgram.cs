@@ -82,7 +82,7 @@ public sealed partial class PythonProgram
         Call<T>(function, arguments.ToArray(), blocks: true, cancellationToken).GetAwaiter().GetResult();
 
     /// <summary>
-    /// Like [[Call{T}(string, ReadOnlySpan{object?})]], but does not block a thread while an asynchronous host function
+    /// Like <see cref="Call{T}(string, ReadOnlySpan{object?})"/>, but does not block a thread while an asynchronous host function
     /// runs.
     /// </summary>
     public Task<T> CallAsync<T>(string function, params object?[] arguments) =>
@@ -92,7 +92,7 @@ public sealed partial class PythonProgram
     public Task<T> CallAsync<T>(string function, CancellationToken cancellationToken, params object?[] arguments) =>
         Call<T>(function, arguments, blocks: false, cancellationToken).AsTask();
 
-    /// <summary>Like [[Call{T}(string, ReadOnlySpan{object?})]], but returns an untyped result.</summary>
+    /// <summary>Like <see cref="Call{T}(string, ReadOnlySpan{object?})"/>, but returns an untyped result.</summary>
     /// <returns>
     /// Null, a bool, long, double or string, or a collection such as a list or a dictionary with string keys.
     /// </returns>

@@ -199,7 +199,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         if (request.Program.Name.Length > 0)
         {
             if (_programs.TryGetValue(request.Program, out Child? script)) script.Actor.Forward(request);
-            else Sender.Tell(request.Answer(new Failed(FailureKind.NotFound, $"There is no program {request.Program}.")));
+            else Sender.Tell(request.ReplyWith(new Failed(FailureKind.NotFound, $"There is no program {request.Program}.")));
             return;
         }
         IActorRef sender = Sender;
@@ -212,49 +212,49 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
                 VerifyAsync(request, spawn, sender).PipeTo(Self, sender, verified => verified ?? (object)new Rebalance());
                 break;
             case ListScripts:
-                Answer(new Descriptions([.. _programs.Values.Select(child => child.Activation)
+                Respond(new Descriptions([.. _programs.Values.Select(child => child.Activation)
                     .Where(one => one.Id.Node is not null && one.Id.Tenant == tenant && one.Template.ProgramKind == ProgramKind.Script)
                     .OrderBy(one => one.Id.Name.Length).ThenBy(one => one.Id.Name, StringComparer.Ordinal).Select(one => one.Description)]));
                 break;
             case Describe describe:
-                Answer(new Descriptions([.. describe.Programs.Select(_programs.GetValueOrDefault).OfType<Child>().Select(child => child.Activation.Description)]));
+                Respond(new Descriptions([.. describe.Programs.Select(_programs.GetValueOrDefault).OfType<Child>().Select(child => child.Activation.Description)]));
                 break;
             case Evict evict:
                 _node.Catalog.InvalidateDeployments();
-                End(Evicted(tenant, evict), _ => new VmActor.Discard(ProgramStatus.Terminated), () => Answer(new Done()));
+                End(Evicted(tenant, evict), _ => new VmActor.Discard(ProgramStatus.Terminated), () => Respond(new Done()));
                 break;
             case RefreshTenant:
                 _node.Catalog.InvalidateDeployments();
-                _node.Tenants.ReloadAsync(_node.Tenants[tenant]).PipeTo(sender, success: () => request.Answer(new Done()));
+                _node.Tenants.ReloadAsync(_node.Tenants[tenant]).PipeTo(sender, success: () => request.ReplyWith(new Done()));
                 break;
             case FindTenant:
-                _node.Tenants.DescribeAsync(tenant).PipeTo(sender, success: found => request.Answer(found));
+                _node.Tenants.DescribeAsync(tenant).PipeTo(sender, success: found => request.ReplyWith(found));
                 break;
             case RefreshDeployment refresh:
                 OfferUpgradesAsync(Named.Where(child => child.Activation.Id.Tenant == tenant && child.Activation.Template.Deployment == refresh.Name))
-                    .PipeTo(sender, success: response => request.Answer(response));
+                    .PipeTo(sender, success: response => request.ReplyWith(response));
                 break;
             case Release release:
                 End(_programs.GetValueOrDefault(new ProgramId(tenant, release.Name)) is { } fenced ? [fenced] : [],
-                    _ => new VmActor.Passivate(Passivation.Ordinary), () => Answer(new Done()));
+                    _ => new VmActor.Passivate(Passivation.Ordinary), () => Respond(new Done()));
                 break;
             case GetUsage:
-                Answer(new Usage(_node.Tenants[tenant].Unrecorded.Calls, _node.Tenants[tenant].Unrecorded.Fuel));
+                Respond(new Usage(_node.Tenants[tenant].Unrecorded.Calls, _node.Tenants[tenant].Unrecorded.Fuel));
                 break;
             case GetActivity:
                 (var intervals, var failures) = _node.Tenants[tenant].Activity.Read(_node.Clock.Now);
-                Answer(new RecentActivity(new NodeActivity(_node.Alias, _node.Memory.Programs, _node.Memory.UsedBytes, _node.Memory.BudgetBytes, intervals, failures)));
+                Respond(new RecentActivity(new NodeActivity(_node.Alias, _node.Memory.Programs, _node.Memory.UsedBytes, _node.Memory.BudgetBytes, intervals, failures)));
                 break;
             case Drain:
                 _node.Session.SetDraining(true);
-                End(Named.Where(IsDurable), _ => new VmActor.Passivate(Passivation.Shutdown), () => Answer(new Done()));
+                End(Named.Where(IsDurable), _ => new VmActor.Passivate(Passivation.Shutdown), () => Respond(new Done()));
                 break;
             default:
-                Answer(new Busy("the request could not be transferred"));
+                Respond(new Busy("the request could not be transferred"));
                 break;
         }
 
-        void Answer(IResponse response) => sender.Tell(request.Answer(response), ActorRefs.NoSender);
+        void Respond(IResponse response) => sender.Tell(request.ReplyWith(response), ActorRefs.NoSender);
     }
 
     private IEnumerable<Child> Evicted(string tenant, Evict evict) => evict.Name is not null
@@ -277,7 +277,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
         }
         catch (Exception invalid) when (invalid is ProgramRejectedException or InvalidProtocolBufferException or OutOfMemoryException)
         {
-            sender.Tell(request.Answer(new Failed(FailureKind.Rejected, invalid.Message)), ActorRefs.NoSender);
+            sender.Tell(request.ReplyWith(new Failed(FailureKind.Rejected, invalid.Message)), ActorRefs.NoSender);
             return null;
         }
     }
@@ -292,7 +292,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
             id = _spawned[key] = ProgramId.ForScript(verified.Tenant.Name, _node.Alias, _numbers.Next());
             Start(new Activation(Activation.NewRecord(id, verified.Template, "", null, _node.Clock.Now), IsNew: true, verified.Template, verified.Image, verified.Tenant), key);
         }
-        Sender.Tell(request.Answer(response ?? new Spawned(id!)));
+        Sender.Tell(request.ReplyWith(response ?? new Spawned(id!)));
     }
 
     private void OnOpenSession(OpenSession open)

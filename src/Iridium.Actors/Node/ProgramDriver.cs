@@ -267,7 +267,7 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
     }
 
     public void Respond(Requester to, IResponse response) =>
-        ((IActorRef)to.Address!).Tell(to.Request.Answer(response, _activation.Record.Instance), _actor);
+        ((IActorRef)to.Address!).Tell(to.Request.ReplyWith(response, _activation.Record.Instance), _actor);
 
     public void Dispose()
     {

@@ -80,7 +80,7 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ProgramId id, NodeServ
                 (VerifiedImage Image, string Module, string) key = (current.Machine.Image, current.Module, expression);
                 hasCompiled = !Compiled.TryGet(key, out CompiledQuery? query);
                 if (hasCompiled) Compiled.AddOrUpdate(key, query = QueryCompiler.Compile(key.Image, key.Module, expression));
-                var host = new QueryHost(runtime.AnswerWithoutEffect, Reply, runtime.Limits.CallFuel, runtime.Limits.PayloadBytes);
+                var host = new QueryHost(runtime.ResultWithoutEffect, Reply, runtime.Limits.CallFuel, runtime.Limits.PayloadBytes);
                 _evaluation = new QueryEvaluation(query!, current.Machine, host) { Backstop = backstop };
             }
             return _evaluation.Run(node.Engine, node.Options.Vm.SliceFuel) is { } result ? new Returned(result) : null;

@@ -198,7 +198,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
         if (message is Interact interact) interact.Callback(null);
         if (message is not Request request) return;
         var requester = new Requester(request, Sender);
-        Sender.Tell(request.Answer(request.Body switch
+        Sender.Tell(request.ReplyWith(request.Body switch
         {
             ReadUpdates cursor => _retired!.Poll(requester, cursor with { Subscriber = 0 }),
             Unsubscribe => new Done(),
@@ -209,7 +209,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
 
     private void Deactivated(object message)
     {
-        if (message is Request request) Sender.Tell(request.Answer(new Resend()));
+        if (message is Request request) Sender.Tell(request.ReplyWith(new Resend()));
         else if (message is Interact interact) interact.Callback(null);
         else if (message is Attach) Sender.Tell(new NotActivated(new Resend()), ActorRefs.NoSender);
     }
@@ -287,9 +287,9 @@ internal sealed class VmActor : UntypedActor, IWithTimers
         _mustCommitFirst |= request is { Attempt: > 1, Body: Invoke } && !_journal.IsClaimed;
         ProgramDescription description = _activation.Published;
         if (request.Instance != 0 && request.Instance != _activation.Record.Instance)
-            Sender.Tell(request.Answer(Failed.Deleted(_activation.Id)));
+            Sender.Tell(request.ReplyWith(Failed.Deleted(_activation.Id)));
         else if ((_driver is null && request.Attempt > 1 && description.Status == ProgramStatus.Stalled) || !_requests.TryAdd(new Requester(request, Sender)))
-            Sender.Tell(request.Answer(new Busy(_activation.Description.Detail ?? "it has too many requests")));
+            Sender.Tell(request.ReplyWith(new Busy(_activation.Description.Detail ?? "it has too many requests")));
     }
 
     /// <summary>Does everything that the program can do now.</summary>

@@ -30,7 +30,7 @@ internal sealed record Request(ProgramId Program, IRequest Body) : IIridiumMessa
     /// <summary>How to create the program if it does not exist; null if it must not be created.</summary>
     public Creation? Creation { get; init; }
 
-    public Reply Answer(IResponse body, long instance = 0) => new(Correlation, Attempt, body, instance);
+    public Reply ReplyWith(IResponse body, long instance = 0) => new(Correlation, Attempt, body, instance);
 }
 
 /// <param name="Instance">Not 0 if the sender is the program's VmActor, which later requests can then address directly.</param>

@@ -154,13 +154,13 @@ internal sealed class CallReplay
             foreach ((_, ProgramFailure failure) in Runtime.TakeFailures().Where(_ => _current >= 0 && _inputs[_current].Response is null))
                 Respond(_inputs[_current], new Failed(FailureKind.Raised, failure.Message));
         }
-        while (_exchanges.Find(HasResult) is { } ready && Answer(ready));
+        while (_exchanges.Find(HasResult) is { } ready && Complete(ready));
     }
 
     private bool HasResult(Exchange made) => !made.IsDone
         && (made.Effect is ProgramEffect.Send { Invoke.Mode: CallMode.OneWay } || (made.Match ?? made) is { Result: not null } source && source.CompletedAt <= _position);
 
-    private bool Answer(Exchange made)
+    private bool Complete(Exchange made)
     {
         (made.IsDone, _current) = (true, made.Input);
         HostResult? result = (_baseline is null ? made : made.Match)?.Result;

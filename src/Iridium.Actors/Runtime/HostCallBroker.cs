@@ -66,7 +66,7 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
         HostResultData? result = request switch
         {
             HostCallRequest.Invalid invalid => invalid.Error,
-            HostCallRequest.Me or HostCallRequest.Info => AnswerWithoutEffect(request),
+            HostCallRequest.Me or HostCallRequest.Info => ResultWithoutEffect(request),
             HostCallRequest.Sleep sleep => Block(machine, request, new PendingHostCall { Deadline = log.Clock.After(sleep.Duration) }),
             HostCallRequest.Send send => Send(machine, send, limits),
             HostCallRequest.CancelTimer cancel => Timers.Cancel(cancel, CallOf(machine), IsService && cancel.Number <= machine.HostCallsBefore ? _cancelledTimers : null),
@@ -81,7 +81,7 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
     }
 
     /// <summary>Returns the result of a request that only describes the program; null for any other.</summary>
-    public HostResultData? AnswerWithoutEffect(HostCallRequest request) => request switch
+    public HostResultData? ResultWithoutEffect(HostCallRequest request) => request switch
     {
         HostCallRequest.Me => _id.Node is null ? HostResultData.OfProgram(_id.Name) : NotCallable("me"),
         HostCallRequest.Info => HostResultData.OfObject(new { _id.Tenant, context.Template.Deployment, _id.Key, context.Template.Version }),

@@ -229,8 +229,8 @@ internal sealed class ProgramRuntime
     /// <summary>Sends a response once everything that has happened so far is committed.</summary>
     public void Respond(Requester requester, IResponse response) => _gate.Emit(new ProgramEffect.Respond(requester, response));
 
-    /// <inheritdoc cref="HostCallBroker.AnswerWithoutEffect"/>
-    public HostResultData? AnswerWithoutEffect(HostCallRequest request) => _host.AnswerWithoutEffect(request);
+    /// <inheritdoc cref="HostCallBroker.ResultWithoutEffect"/>
+    public HostResultData? ResultWithoutEffect(HostCallRequest request) => _host.ResultWithoutEffect(request);
 
     /// <summary>Returns what a clock of the program would show, in milliseconds, without recording it.</summary>
     public double PeekClock(DateTimeOffset now, bool isMonotonic)

@@ -38,7 +38,7 @@ internal sealed class UpgradeHost(ProgramContext context, Template target, Progr
         _ => StringAt(request.Index) is { } text ? new HostReply.Text(text) : new HostReply.End(),
     };
 
-    public HostResultData Answer(HostCallRequest request, UpgradeStep step)
+    public HostResultData ResultOf(HostCallRequest request, UpgradeStep step)
     {
         try
         {

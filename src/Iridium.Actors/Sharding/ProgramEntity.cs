@@ -75,7 +75,7 @@ internal sealed class ProgramEntity : UntypedActor
         {
             // A request that can create more than the one that failed gets its own attempt.
             if (response is Failed && RankOf(one.Request.Creation) > RankOf(attempt.Creation)) return false;
-            one.Sender.Tell(one.Request.Answer(response is Failed { Kind: FailureKind.NotFound } && one.Request.Instance != 0
+            one.Sender.Tell(one.Request.ReplyWith(response is Failed { Kind: FailureKind.NotFound } && one.Request.Instance != 0
                 ? Failed.Deleted(attempt.Program) : response));
             return true;
         });
@@ -96,7 +96,7 @@ internal sealed class ProgramEntity : UntypedActor
 
     protected override void PostStop()
     {
-        foreach ((Request request, IActorRef sender) in _buffer) sender.Tell(request.Answer(new Resend()), ActorRefs.NoSender);
+        foreach ((Request request, IActorRef sender) in _buffer) sender.Tell(request.ReplyWith(new Resend()), ActorRefs.NoSender);
     }
 
     private sealed class Producer(Routes routes) : IIndirectActorProducer

@@ -6,11 +6,11 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Queries;
 
 /// <summary>What a query sees of the world outside its program.</summary>
-/// <param name="Answer">Returns the result of a host call that has no effect, or null for any other.</param>
+/// <param name="ResultOf">Returns the result of a host call that has no effect, or null for any other.</param>
 /// <param name="Reply">Answers a request for the clock or a random number.</param>
 /// <param name="MaxFuel">The fuel that the query may use.</param>
 /// <param name="MaxBytes">The size that its result may have.</param>
-internal sealed record QueryHost(Func<HostCallRequest, HostResultData?> Answer, Func<HostRequest, HostReply> Reply, long MaxFuel, int MaxBytes);
+internal sealed record QueryHost(Func<HostCallRequest, HostResultData?> ResultOf, Func<HostRequest, HostReply> Reply, long MaxFuel, int MaxBytes);
 
 /// <summary>Evaluates a query, in slices, on a copy of a program. What the query changes or prints is discarded with the copy.</summary>
 internal sealed class QueryEvaluation
@@ -66,7 +66,7 @@ internal sealed class QueryEvaluation
     {
         for (long end = OwnFuel + fuel; OwnFuel < end;)
         {
-            if (_copy.PendingRequest is { } request) Answer(request);
+            if (_copy.PendingRequest is { } request) Complete(request);
             else if (_copy.State.Ended && !BeginNextStep()) return Result();
             else if (OwnFuel >= _host.MaxFuel) throw _calls.Abort(Fault.None);
             else engine.Run(_copy, Math.Min(end, _host.MaxFuel) - OwnFuel is > 0 and var slice ? slice : 1, _printed);
@@ -151,7 +151,7 @@ internal sealed class QueryEvaluation
         return collector is not null;
     }
 
-    private void Answer(HostRequest request)
+    private void Complete(HostRequest request)
     {
         _requestFuel += RequestFuel;
         if (request.Kind == HostRequestKind.Line) throw Forbidden("read input");
@@ -161,7 +161,7 @@ internal sealed class QueryEvaluation
             return;
         }
         HostCallRequest call = _calls.ReadHostCall(tenant: "", _host.MaxBytes);
-        _calls.CompleteHostCall(_host.Answer(call) ?? throw Forbidden(call switch
+        _calls.CompleteHostCall(_host.ResultOf(call) ?? throw Forbidden(call switch
         {
             HostCallRequest.Call other => $"call {other.Function}() of the program '{other.Program}'",
             HostCallRequest.Sleep => "sleep",

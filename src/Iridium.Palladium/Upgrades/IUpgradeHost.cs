@@ -17,7 +17,7 @@ internal interface IUpgradeHost
     /// For <see cref="UpgradeStep.Migration"/>, the host records timers, their cancellation and watches, and applies them when it commits the
     /// upgrade. For the other steps, a request that would have an effect gets a result of the usual type and does nothing.
     /// </remarks>
-    HostResultData Answer(HostCallRequest request, UpgradeStep step);
+    HostResultData ResultOf(HostCallRequest request, UpgradeStep step);
 
     /// <summary>Lists the calls that the host will make to the program later. It is called after the migrations, which can add and cancel timers.</summary>
     IEnumerable<HeldCall> ListHeldCalls();

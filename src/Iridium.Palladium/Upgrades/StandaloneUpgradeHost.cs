@@ -9,7 +9,7 @@ internal sealed class StandaloneUpgradeHost(Func<HostRequest, HostReply> read) :
 {
     public HostReply Read(HostRequest request) => read(request);
 
-    public HostResultData Answer(HostCallRequest request, UpgradeStep step) =>
+    public HostResultData ResultOf(HostCallRequest request, UpgradeStep step) =>
         HostResultData.Error(ProgramsModule.HostError.Name, "this function needs a node that runs programs, and this one runs alone");
 
     public IEnumerable<HeldCall> ListHeldCalls() => [];

@@ -93,7 +93,7 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
             _discarded.Clear();
             if (result.Stop == Stop.Halted && machine.Values.Result.IsBound) return;
             if (result.Ended) throw Failure(machine, what);
-            if (machine.PendingRequest is { } pending) Answer(machine, pending, step, what);
+            if (machine.PendingRequest is { } pending) Complete(machine, pending, step, what);
         }
     }
 
@@ -112,7 +112,7 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
     private static string Place(Machine machine) =>
         (machine.Values!.Uncaught is { } raised ? machine.Values.TraceOf(raised) : machine.Values.TraceCalls()).LastOrDefault() is { } line ? $" at {line.File}:{line.Position.Line}" : "";
 
-    private void Answer(Machine machine, HostRequest pending, UpgradeStep step, string what)
+    private void Complete(Machine machine, HostRequest pending, UpgradeStep step, string what)
     {
         if (pending.Kind == HostRequestKind.Line) throw Forbidden("reads input()");
         if (pending.Kind != HostRequestKind.Function)
@@ -147,7 +147,7 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
             // The loop asks again after the upgrade, and memory bounds what a migration can create.
             LoopRequest.ReadLimit => HostResultData.Of((Value)long.MaxValue),
             LoopRequest or HostCallRequest.End => HostResultData.None,
-            _ => request.Host.Answer(call, step),
+            _ => request.Host.ResultOf(call, step),
         });
 
         UpgradeRejection Forbidden(string action) => new($"{what} {action}{Place(machine)}, which is not allowed during an upgrade. "

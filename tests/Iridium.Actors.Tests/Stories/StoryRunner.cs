@@ -165,7 +165,7 @@ internal sealed partial class StoryRunner
         _world.Run(until: () => runtime.IsBlocked || runtime.IsBetweenSteps);
         try
         {
-            var host = new QueryHost(runtime.AnswerWithoutEffect, _ => new HostReply.Milliseconds(0), runtime.Limits.CallFuel, runtime.Limits.PayloadBytes);
+            var host = new QueryHost(runtime.ResultWithoutEffect, _ => new HostReply.Milliseconds(0), runtime.Limits.CallFuel, runtime.Limits.PayloadBytes);
             current = runtime.Execution.Current!;
             var evaluation = new QueryEvaluation(QueryCompiler.Compile(current.Machine.Image, current.Module, expression), current.Machine, host);
             while (true)

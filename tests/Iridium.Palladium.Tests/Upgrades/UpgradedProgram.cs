@@ -64,7 +64,7 @@ internal sealed class UpgradedProgram : IUpgradeHost
         _ => new HostReply.End(),
     };
 
-    public HostResultData Answer(HostCallRequest request, UpgradeStep step) => HostResultData.None;
+    public HostResultData ResultOf(HostCallRequest request, UpgradeStep step) => HostResultData.None;
 
     public IEnumerable<HeldCall> ListHeldCalls() => Held;
 
