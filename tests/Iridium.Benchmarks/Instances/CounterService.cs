@@ -1,7 +1,6 @@
 using System.Diagnostics;
-using System.Net;
 using System.Net.Http.Headers;
-using System.Net.Sockets;
+using System.Net.NetworkInformation;
 
 namespace Iridium.Benchmarks.Instances;
 
@@ -15,6 +14,8 @@ internal abstract class CounterService : IDisposable
     public const int Clients = 64;
 
     private static readonly MediaTypeHeaderValue Json = new("application/json");
+
+    private static int _ports = Random.Shared.Next(10_000);
 
     private int _created;
 
@@ -31,11 +32,14 @@ internal abstract class CounterService : IDisposable
     /// <summary>Returns distinct keys in no particular order, as user ids arrive.</summary>
     public static string Key(int number) => $"user-{unchecked((uint)number * 2654435761):x8}";
 
+    /// <remarks>It is below the ephemeral range, where a node that asks for port 0 could take it before its owner has started.</remarks>
     public static int FreePort()
     {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
+        while (true)
+        {
+            int port = 20_000 + (Interlocked.Increment(ref _ports) % 10_000);
+            if (IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().All(listener => listener.Port != port)) return port;
+        }
     }
 
     public async Task<long> AddAsync(string key)
