@@ -84,7 +84,7 @@ internal sealed class InlineCache
     public MemberPlace Place;
 
     /// <summary>The number of caches that follow in the chain.</summary>
-    public byte Followers;
+    public byte Successors;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public InlineCache? For(Shape shape)

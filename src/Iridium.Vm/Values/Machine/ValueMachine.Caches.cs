@@ -23,8 +23,8 @@ public sealed unsafe partial class ValueMachine
         ref InlineCache[] page = ref Caches[op->E >> InlineCache.PageBits];
         if (page == InlineCache.EmptyPage) page = [.. page];
         ref InlineCache first = ref page[op->E & (page.Length - 1)];
-        if (first != InlineCache.Empty && first.Followers + 1 < InlineCache.MaxShapes)
-            (cache.Next, cache.Followers) = (first, (byte)(first.Followers + 1));
+        if (first != InlineCache.Empty && first.Successors + 1 < InlineCache.MaxShapes)
+            (cache.Next, cache.Successors) = (first, (byte)(first.Successors + 1));
         return first = cache;
     }
 
