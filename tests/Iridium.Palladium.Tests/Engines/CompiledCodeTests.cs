@@ -48,7 +48,7 @@ public sealed class CompiledCodeTests
             }
             if (result.Ended) return;
             if (result.Stop != Stop.Waiting) continue;
-            HostReply reply = Answer(interpreted, slice);
+            HostReply reply = ReplyTo(interpreted, slice);
             interpreted.Reply(reply);
             compiled.Reply(reply);
         }
@@ -72,8 +72,8 @@ public sealed class CompiledCodeTests
             Assert.Equal((stepped.FuelUsed, stepped.Values!.Meter.Used), (fast.FuelUsed, fast.Values!.Meter.Used));
             if (stop == Stop.OutOfFuel) fast = Restore(Snapshot.Take(fast), image);
             if (stop != Stop.Waiting) continue;
-            fast.Reply(Answer(fast, slice));
-            stepped.Reply(Answer(stepped, slice));
+            fast.Reply(ReplyTo(fast, slice));
+            stepped.Reply(ReplyTo(stepped, slice));
         }
     }
 
@@ -178,7 +178,7 @@ public sealed class CompiledCodeTests
            select Path.GetRelativePath(AppContext.BaseDirectory, file),
     ];
 
-    private static HostReply Answer(Machine machine, int slice) => machine.PendingRequest!.Value.Kind switch
+    private static HostReply ReplyTo(Machine machine, int slice) => machine.PendingRequest!.Value.Kind switch
     {
         HostRequestKind.Clock => new HostReply.Milliseconds(1_700_000_000_000 + slice),
         HostRequestKind.Random => new HostReply.Number(slice * 31_415_927),

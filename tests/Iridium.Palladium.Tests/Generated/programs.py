@@ -31,7 +31,7 @@ def run(name, source):
     return output.getvalue()
 
 
-def answer(name, source):
+def record(name, source):
     print(json.dumps({"name": name, "source": source, "output": run(name, source)}), flush=True)
 
 
@@ -44,12 +44,12 @@ def main():
     for file in chosen.files:
         # A separate process isolates a program's side effects. Generated programs have none that last.
         if not os.fork():
-            answer(str(file), file.read_text("utf-8"))
+            record(str(file), file.read_text("utf-8"))
             os._exit(0)
         os.wait()
     if not chosen.files:
         for seed in range(chosen.seed, chosen.seed + chosen.count):
-            answer(f"seed {seed}", sources.make(seed))
+            record(f"seed {seed}", sources.make(seed))
 
 
 main()

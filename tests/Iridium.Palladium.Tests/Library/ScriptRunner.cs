@@ -26,7 +26,7 @@ internal static class ScriptRunner
             RunResult result = Interpreter.Instance.Run(machine, Vm.Isa.Limits.Default.SliceFuel, effects);
             foreach (VmEffect.Print print in effects.OfType<VmEffect.Print>())
                 if (!print.IsError) output.Append(print.Text);
-            if (result.Stop == Stop.Waiting) machine.Reply(Answer(machine.PendingRequest!.Value, slice));
+            if (result.Stop == Stop.Waiting) machine.Reply(ReplyTo(machine.PendingRequest!.Value, slice));
             if (result.Stop is Stop.OutOfFuel or Stop.Waiting) continue;
             return machine.Values!.Uncaught is { } error ? $"{output}uncaught {error.Class.Name}\n" : output.ToString();
         }
@@ -34,7 +34,7 @@ internal static class ScriptRunner
     }
 
     /// <summary>The clock is fixed at a time in November 2023.</summary>
-    public static HostReply Answer(HostRequest request, int slice) => request.Kind switch
+    public static HostReply ReplyTo(HostRequest request, int slice) => request.Kind switch
     {
         HostRequestKind.Argument when request.Index == 0 => new HostReply.Text("program.py"),
         HostRequestKind.Clock => new HostReply.Milliseconds(1_700_000_000_000),

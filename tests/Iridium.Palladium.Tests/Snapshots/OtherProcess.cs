@@ -33,7 +33,7 @@ public sealed class OtherProcess : IDisposable
     public static (string Printed, byte[] Snapshot) Step(Machine machine)
     {
         List<VmEffect> effects = [];
-        if (machine.PendingRequest is { } request) machine.Reply(ScriptRunner.Answer(request, 1));
+        if (machine.PendingRequest is { } request) machine.Reply(ScriptRunner.ReplyTo(request, 1));
         Interpreter.Step(machine, 1, effects);
         string printed = string.Concat(from print in effects.OfType<VmEffect.Print>() where !print.IsError select print.Text);
         return (printed, Snapshot.Take(machine));

@@ -113,7 +113,7 @@ internal sealed class SweepMachine
             Interpreter.Instance.Run(_machine, end - _machine.FuelUsed, _effects);
             _effects.Clear();
             if (_machine.PendingRequest is { } request)
-                _machine.Reply(request.Kind == HostRequestKind.Line ? new HostReply.Text("a") : Library.ScriptRunner.Answer(request, (int)_machine.FuelUsed));
+                _machine.Reply(request.Kind == HostRequestKind.Line ? new HostReply.Text("a") : Library.ScriptRunner.ReplyTo(request, (int)_machine.FuelUsed));
         }
         return _machine.State.Stop;
     }
