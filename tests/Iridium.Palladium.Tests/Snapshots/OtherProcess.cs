@@ -57,9 +57,9 @@ public sealed class OtherProcess : IDisposable
 
     private static void Main(string[] arguments)
     {
-        if (arguments is ["sweep", var part, var parts])
+        if (arguments is ["sweep", var part, var parts, .. var margin])
         {
-            Sweep.NativeSweepTests.SweepFully(int.Parse(part), int.Parse(parts));
+            Sweep.NativeSweepTests.SweepFully(int.Parse(part), int.Parse(parts), margin is [var given] ? int.Parse(given) : 1);
             return;
         }
         using var from = new BinaryReader(new BufferedStream(Console.OpenStandardInput()));

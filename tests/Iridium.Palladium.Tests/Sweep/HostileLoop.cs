@@ -13,15 +13,16 @@ internal sealed partial record HostileLoop(string Name, string Source)
         select new HostileLoop(parts[0], Expand(parts[1]));
 
     /// <param name="nanosecondsPerFuel">Returns the time that a unit of fuel may take.</param>
+    /// <param name="times">Judges the time.</param>
     /// <returns>What is wrong, or null.</returns>
-    public string? Check(Func<double> nanosecondsPerFuel)
+    public string? Check(Func<double> nanosecondsPerFuel, TimeRatios times)
     {
         PythonProgram program = PythonScript.Compile(Source).Start(Limits, new PythonHost { Output = _ => { } });
         TimeSpan began = WorkingTime;
         Exception? ended = Record.Exception(() => program.Call("entry"));
         double taken = (WorkingTime - began).TotalNanoseconds / Limits.Fuel;
         if (ended is not LimitException) return $"{Name}: no limit ended it, but {ended?.ToString() ?? "a return"}";
-        return taken > nanosecondsPerFuel() ? $"{Name}: takes {taken:F0} ns for each unit of fuel" : null;
+        return times.Judge(Name, new TimeRatio(taken / nanosecondsPerFuel(), $"{Name}: takes {taken:F0} ns for each unit of fuel"));
     }
 
     /// <summary>A clock that other processes and the garbage collector do not advance.</summary>

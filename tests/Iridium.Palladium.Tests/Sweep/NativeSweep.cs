@@ -37,13 +37,13 @@ internal sealed class NativeSweep
     private readonly HashSet<string> _alwaysRaise;
     private readonly Dictionary<Sample, ClassObject> _types = [];
     private readonly int[] _sizes;
-    private readonly bool _isFull;
+    private readonly TimeRatios? _times;
 
     /// <param name="sizes">Each is compared with a quarter of itself.</param>
-    /// <param name="isFull">Whether time is checked too, with more combinations of arguments.</param>
-    public NativeSweep(int[] sizes, bool isFull)
+    /// <param name="times">Makes the sweep full: it then checks time too, with more combinations of arguments.</param>
+    public NativeSweep(int[] sizes, TimeRatios? times = null)
     {
-        (_sizes, _isFull) = (sizes, isFull);
+        (_sizes, _times) = (sizes, times);
         _small = [.. _machine.Table("SMALL").Select(entry => new Sample(entry.Name, _ => _machine.Make(entry.Name, entry.Value)))];
         _large = [.. _machine.Table("LARGE").Select(entry => new Sample(entry.Name, size => _machine.Make(entry.Name, entry.Value, Math.Abs(size)), isLarge: true))];
         _recipes = _machine.Table("CALLS").ToDictionary();
@@ -55,6 +55,8 @@ internal sealed class NativeSweep
 
     public long Calls { get; private set; }
 
+    private bool IsFull => _times is not null;
+
     public IEnumerable<SweptFunction> Instructions => _machine.Table("INSTRUCTIONS").Select(entry => new SweptFunction(
         entry.Name, entry.Value, NativeParameters.Parse(string.Join(',', ((FunctionObject)entry.Value.Ref!).Code.Parameters))));
 
@@ -65,19 +67,27 @@ internal sealed class NativeSweep
     /// <returns>What is wrong with the function, or null.</returns>
     public string? Check(SweptFunction function)
     {
-        Sample[][] valid = [.. FindValidCalls(function).Take(_isFull ? 2 : 1)];
+        Sample[][] valid = [.. FindValidCalls(function).Take(IsFull ? 2 : 1)];
         if (valid.Length == 0 && !_alwaysRaise.Contains(function.Name))
             return $"{function.Name} is not covered: no call of it succeeded. Add a sample or a call to samples.py.";
         if (valid.Length == 0) valid = [.. Candidates(function).Take(1)];
+        TimeRatio worst = new(0, function.Name);
         foreach (int size in _sizes)
         {
             foreach (Sample[] call in size == _sizes[0] ? valid : valid.Take(1))
             {
                 foreach ((Sample[] varied, Cost cost) in Variations(function, call, size))
-                    if (Problem(function, varied, size, cost) is { } problem) return problem;
+                {
+                    if (MemoryProblem(function, varied, size, cost) is { } problem) return problem;
+                    if (_times is null) continue;
+                    TimeRatio ratio = LeastTime(function, varied, size, cost);
+                    if (ratio.Value <= worst.Value) continue;
+                    worst = ratio with { Description = $"{Describe(function, varied, size)}: {ratio.Description}" };
+                    if (_times.IsTooHigh(worst)) return _times.Judge(function.Name, worst);
+                }
             }
         }
-        return null;
+        return _times?.Judge(function.Name, worst);
     }
 
     private static string Describe(SweptFunction function, Sample[] call, int size) =>
@@ -123,7 +133,7 @@ internal sealed class NativeSweep
         {
             bool isReceiver = place == 0 && function.Owner is not null;
             if (isReceiver && function.Parameters.Names[0] == "cls") continue;
-            foreach (Sample sample in _isFull && size == _sizes[0] ? _large.Concat(_small) : _large)
+            foreach (Sample sample in IsFull && size == _sizes[0] ? _large.Concat(_small) : _large)
             {
                 if (isReceiver && !_types[sample].IsSubclassOf(function.Owner!)) continue;
                 Sample[] call = With(valid, place, sample);
@@ -135,7 +145,7 @@ internal sealed class NativeSweep
         var pairs = accepted.SelectMany(first => accepted.Where(second => second.Place > first.Place), (first, second) => (first, second)).ToArray();
         // A function that takes anything has thousands of pairs. Those of one kind matter most; of the others some are drawn.
         new Random(pairs.Length).Shuffle(pairs);
-        foreach (var (first, second) in pairs.OrderBy(pair => pair.first.Sample != pair.second.Sample).Take(!_isFull ? 12 : size == _sizes[0] ? 80 : 30))
+        foreach (var (first, second) in pairs.OrderBy(pair => pair.first.Sample != pair.second.Sample).Take(!IsFull ? 12 : size == _sizes[0] ? 80 : 30))
         {
             Sample[] call = With(With(valid, first.Place, first.Sample), second.Place, second.Sample);
             yield return (call, Measure(function, call, size));
@@ -151,28 +161,21 @@ internal sealed class NativeSweep
         return changed;
     }
 
-    private string? Problem(SweptFunction function, Sample[] call, int size, Cost cost)
+    private string? MemoryProblem(SweptFunction function, Sample[] call, int size, Cost cost)
     {
         string? problem = null;
-        // The first call also compiles and initializes, and any may be interrupted: only what shows every time counts.
-        for (int attempt = 0; attempt < 6 && (problem = Excess(function, call, size, attempt == 0 ? cost : Measure(function, call, size))) is not null;)
+        // The first call also compiles and initializes, so only what shows every time counts.
+        for (int attempt = 0; attempt < 6 && (problem = MemoryExcess(function, call, size, attempt == 0 ? cost : Measure(function, call, size))) is not null;)
             attempt++;
         return problem is null ? null : $"{Describe(function, call, size)}: {problem}";
     }
 
-    private string? Excess(SweptFunction function, Sample[] call, int size, Cost cost)
+    private string? MemoryExcess(SweptFunction function, Sample[] call, int size, Cost cost)
     {
         static long Garbage(Cost cost) => cost.Allocated - 4 * cost.Charged - 128 * cost.Fuel;
         const long slack = 4096;
         if (Garbage(cost) > slack && Garbage(cost) - Garbage(Measure(function, call, size / 4)) > slack)
             return $"allocates {cost.Allocated} bytes, but is charged {cost.Charged} bytes and {cost.Fuel} fuel";
-        static double Delay(Cost cost) => cost.Nanoseconds - QuietNanosecondsPerFuel * cost.Fuel;
-        // Cold caches add a fixed time, so a small delay only counts if it grows with the size.
-        bool isSmall = call.All(sample => sample?.IsLarge != true);
-        if (_isFull && Delay(cost) > (isSmall ? 200_000 : 50_000) && (Delay(cost) > 200_000 || cost.Nanoseconds > 2.5 * Measure(function, call, size / 4).Nanoseconds))
-            return $"takes {cost.Nanoseconds / 1000:F0} µs, but is charged {cost.Fuel} fuel";
-        if (_isFull && (isSmall || size == _sizes[^1]) && ExcessInLoops(function, call, size, cost, isSmall ? SmallSlackNanoseconds : LargeSlackNanoseconds) is { } slow)
-            return slow;
         if (!cost.Result.IsBound || cost.Kept < 0 || cost.Allocated < 2 * cost.Kept + 2 * slack) return null;
         Value[] arguments = ArgumentsOf(call, size);
         long before = _machine.Count(arguments);
@@ -181,21 +184,45 @@ internal sealed class NativeSweep
         return again.Kept >= 0 && kept > 3 * again.Kept + slack ? $"keeps {kept} bytes alive, but is charged {again.Kept}" : null;
     }
 
+    /// <summary>Any call may be interrupted, so a suspect is measured up to six times.</summary>
+    private TimeRatio LeastTime(SweptFunction function, Sample[] call, int size, Cost cost)
+    {
+        TimeRatio least = Time(function, call, size, cost);
+        for (int attempt = 1; attempt < 6 && _times!.IsSuspect(least.Value); attempt++)
+            if (Time(function, call, size, Measure(function, call, size)) is var again && again.Value < least.Value) least = again;
+        return least;
+    }
+
+    private TimeRatio Time(SweptFunction function, Sample[] call, int size, Cost cost)
+    {
+        double Ratio(double slack) => cost.Nanoseconds / (QuietNanosecondsPerFuel * cost.Fuel + slack);
+        bool isSmall = call.All(sample => sample?.IsLarge != true);
+        // Cold caches add a fixed time, so a small delay only counts if it grows with the size.
+        bool grows = !isSmall && _times!.IsSuspect(Ratio(50_000)) && cost.Nanoseconds > 2.5 * Measure(function, call, size / 4).Nanoseconds;
+        var once = new TimeRatio(Ratio(grows ? 50_000 : 200_000), $"takes {cost.Nanoseconds / 1000:F0} µs, and is charged {cost.Fuel} fuel");
+        if (_times!.IsTooHigh(once) || !isSmall && size != _sizes[^1]) return once;
+        TimeRatio looped = TimeInLoops(function, call, size, cost, isSmall ? SmallSlackNanoseconds : LargeSlackNanoseconds);
+        return looped.Value > once.Value ? looped : once;
+    }
+
     /// <summary>
     /// The time of one short call is mostly that of cold caches, and is hidden by the fuel of the code that makes the call. So a suspect
     /// is measured in loops, from which an empty loop is subtracted.
     /// </summary>
-    private string? ExcessInLoops(SweptFunction function, Sample[] call, int size, Cost cost, double slack)
+    private TimeRatio TimeInLoops(SweptFunction function, Sample[] call, int size, Cost cost, double slack)
     {
+        (double Ratio, Cost Cost) least = (double.MaxValue, cost);
         foreach (int repetitions in (int[])[0, ShortLoop, LongLoop, LongLoop, LongLoop])
         {
             if (repetitions > 0) cost = Measure(function, call, ArgumentsOf(call, size), repetitions);
             (Cost empty, int calls) = (_empty[repetitions], Math.Max(1, repetitions));
             cost = cost with { Nanoseconds = (cost.Nanoseconds - empty.Nanoseconds) / calls, Fuel = (cost.Fuel - empty.Fuel + calls - 1) / calls + FuelOfCall };
             double price = repetitions == LongLoop ? NanosecondsPerFuel() : QuietNanosecondsPerFuel;
-            if (cost.Nanoseconds - price * cost.Fuel <= slack) return null;
+            double ratio = cost.Nanoseconds / (price * Math.Max(0, cost.Fuel) + slack);
+            if (ratio < least.Ratio) least = (ratio, cost);
+            if (!_times!.IsSuspect(ratio)) break;
         }
-        return $"takes {cost.Nanoseconds:F0} ns in a loop, but is charged {cost.Fuel} fuel";
+        return new TimeRatio(least.Ratio, $"takes {least.Cost.Nanoseconds:F0} ns in a loop, and is charged {least.Cost.Fuel} fuel");
     }
 
     private Cost MeasureNothing(int repetitions)

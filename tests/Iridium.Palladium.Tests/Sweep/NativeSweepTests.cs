@@ -6,14 +6,21 @@ namespace Iridium.Palladium.Tests.Sweep;
 
 /// <summary>
 /// Every native function is charged for what it takes. <c>samples.py</c> says how to cover a new one. To sweep only some, set
-/// <c>IRIDIUM_SWEEP</c> to parts of their names, separated by commas. This assembly runs the full sweep with the arguments <c>sweep 0 1</c>.
+/// <c>IRIDIUM_SWEEP</c> to parts of their names, separated by commas. With the arguments <c>sweep 0 1</c>, this assembly runs the full sweep
+/// without a margin for noise, which needs a quiet machine.
 /// </summary>
 public sealed class NativeSweepTests(ITestOutputHelper output)
 {
+    /// <summary>
+    /// How many times its price a call may take in the test. Other processes slow memory-bound work down two to three times more than the
+    /// empty loop that calibrates the price. A missing charge for a large argument is a factor of ten or more.
+    /// </summary>
+    private const int NoiseMargin = 3;
+
     [Fact]
     public void Every_native_function_is_covered_and_charged_for_its_memory()
     {
-        string[] problems = [.. Sweep(new NativeSweep([8192], isFull: false), 0, 1, output.WriteLine)];
+        string[] problems = [.. Sweep(new NativeSweep([8192]), 0, 1, output.WriteLine)];
         Assert.True(problems.Length == 0, string.Join('\n', problems));
     }
 
@@ -25,13 +32,13 @@ public sealed class NativeSweepTests(ITestOutputHelper output)
         string[] problems = await Task.WhenAll(Enumerable.Range(0, 2).Select(async part =>
         {
             string dotnet = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
-            using Process process = Process.Start(new ProcessStartInfo(dotnet, [typeof(NativeSweep).Assembly.Location, "sweep", $"{part}", "2"])
+            using Process process = Process.Start(new ProcessStartInfo(dotnet, [typeof(NativeSweep).Assembly.Location, "sweep", $"{part}", "2", $"{NoiseMargin}"])
             {
                 RedirectStandardOutput = true, RedirectStandardError = true,
                 Environment = { ["DOTNET_TieredCompilation"] = "0", ["DOTNET_GCRetainVM"] = "1" },
             })!;
             // A function that never charges may also never end.
-            using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(10));
+            using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(20));
             using CancellationTokenRegistration kill = deadline.Token.Register(process.Kill);
             string[] texts = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
             await process.WaitForExitAsync();
@@ -41,13 +48,15 @@ public sealed class NativeSweepTests(ITestOutputHelper output)
         Assert.True(string.Concat(problems).Length == 0, string.Concat(problems));
     }
 
-    internal static void SweepFully(int part, int parts)
+    internal static void SweepFully(int part, int parts, int margin)
     {
-        var sweep = new NativeSweep([16_384, 1 << 20], isFull: true);
+        var times = new TimeRatios(margin);
+        var sweep = new NativeSweep([16_384, 1 << 20], times);
         foreach (string problem in Sweep(sweep, part, parts, Console.Error.WriteLine)) Console.WriteLine(problem);
         HostileLoop[] loops = [.. HostileLoop.All.Where(loop => IsWanted(loop.Name)).Where((_, index) => index % parts == part)];
-        foreach (string problem in Confirm(loops, loop => loop.Check(sweep.NanosecondsPerFuel))) Console.WriteLine(problem);
+        foreach (string problem in Confirm(loops, loop => loop.Check(sweep.NanosecondsPerFuel, times))) Console.WriteLine(problem);
         Console.Error.WriteLine($"{loops.Length} loops; {ThreadBackstop.ThreadTime.TotalSeconds:F1} s of CPU in all");
+        Console.Error.WriteLine($"The highest times, where {margin} times the price passes:\n  {string.Join("\n  ", times.Worst)}");
     }
 
     [Theory]
@@ -63,7 +72,7 @@ public sealed class NativeSweepTests(ITestOutputHelper output)
             if (flaw == "kept") call.Work(text.Length);
             return flaw == "kept" ? text + "!" : (text + text).Length;
         });
-        Assert.Contains(report, new NativeSweep([8192], isFull: false).Check(new SweptFunction(flaw, native, native.Parameters)));
+        Assert.Contains(report, new NativeSweep([8192]).Check(new SweptFunction(flaw, native, native.Parameters)));
     }
 
     private static bool IsWanted(string name) => (Environment.GetEnvironmentVariable("IRIDIUM_SWEEP") ?? "").Split(',').Any(name.Contains);

@@ -76,10 +76,13 @@ internal sealed class SweepMachine
         (long fuel, long charged, long kept) = (_machine.FuelUsed, Values.Meter.TotalBytes, Values.Meter.Used);
         long allocated = GC.GetAllocatedBytesForCurrentThread();
         TimeSpan paused = GC.GetTotalPauseDuration();
+        TimeSpan threadTime = ThreadBackstop.ThreadTime;
         long started = Stopwatch.GetTimestamp();
         _machine.Begin(driver, given);
         Stop stop = Finish(Fuel);
         double time = (Stopwatch.GetElapsedTime(started) - (GC.GetTotalPauseDuration() - paused)).TotalNanoseconds;
+        // The thread's clock is slow to read, but stands still while other processes run.
+        if (threadTime != default) time = Math.Min(time, (ThreadBackstop.ThreadTime - threadTime).TotalNanoseconds);
         allocated = GC.GetAllocatedBytesForCurrentThread() - allocated;
         (bool returned, Value result) = stop == Stop.Halted && Values.Result.Ref is TupleObject pair ? (pair[0].Bits != 0, pair[1]) : default;
         return new Cost(
