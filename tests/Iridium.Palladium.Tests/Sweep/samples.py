@@ -259,6 +259,7 @@ LARGE = {
     "digits": lambda n: "1" * n,
     "spaces": lambda n: " " * n,
     "words": lambda n: "ab cd\n" * (n // 6),
+    "titles": lambda n: "Ab " * (n // 3),
     "emoji": lambda n: "😀é" * (n // 3),
     "surrogates": lambda n: "\ud800" * n,
     "escapes": lambda n: "\\1\x80" * (n // 3),
