@@ -13,7 +13,7 @@ public sealed class NativeSweepTests(ITestOutputHelper output)
 {
     /// <summary>
     /// How many times its price a call may take in the test. Other processes slow memory-bound work down two to three times more than the
-    /// empty loop that calibrates the price. A missing charge for a large argument is a factor of ten or more.
+    /// empty loop that calibrates the price. A missing charge grows with the argument, and so exceeds any margin.
     /// </summary>
     private const int NoiseMargin = 3;
 
