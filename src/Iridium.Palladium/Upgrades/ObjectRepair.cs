@@ -46,7 +46,9 @@ internal sealed class ObjectRepair(Machine machine, UpgradeRunner runner)
     /// <param name="runsUserCode">Whether a table's keys that have their own <c>__hash__</c> are rehashed too.</param>
     public void Rehash(IEnumerable<HeapObject> objects, Predicate<HashTable> runsUserCode)
     {
-        foreach (HashTable table in objects.OfType<HashTable>().Where(HasObjectKeys).ToArray())
+        HashTable[] tables = [.. objects.OfType<HashTable>().Where(HasObjectKeys)];
+        foreach (SetObject set in tables.OfType<SetObject>()) set.CacheHash(set.Seed, 0);
+        foreach (HashTable table in tables)
         {
             bool mayRun = runsUserCode(table);
             InvalidTables.Remove(table);

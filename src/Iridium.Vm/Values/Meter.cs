@@ -57,6 +57,9 @@ public sealed class Meter
     /// <summary>The program's cache for indexing strings by code point.</summary>
     internal CodePoints CodePoints => _codePoints ??= new();
 
+    /// <summary>The program's cache for facts about large values, or null until first use. It keeps nothing alive.</summary>
+    internal ContentCache? Contents { get; set; }
+
     /// <summary>Drops the caches that can keep uncounted memory alive.</summary>
     internal void DropCaches() => (_arrayPool, _codePoints) = (null, null);
 

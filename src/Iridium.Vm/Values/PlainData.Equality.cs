@@ -158,13 +158,16 @@ internal static partial class PlainData
         }
     }
 
-    /// <summary>Charges for comparing strings, bytes or large integers, by the length of the shorter one.</summary>
+    /// <summary>Charges for comparing strings, bytes or large integers, by the length that the comparison reads.</summary>
     internal static void ChargeForComparison(Meter meter, Value left, Value right)
     {
-        if (SizeOf(left) is >= 128 and var size && !DifferEarly(left, right)) meter.Work(Math.Min(size, SizeOf(right)) / 128);
-
-        static bool DifferEarly(Value left, Value right) =>
-            left.Ref is string a && right.Ref is string { Length: >= 64 } b && !a.AsSpan(0, 64).SequenceEqual(b.AsSpan(0, 64));
+        if (SizeOf(left) is not (>= 128 and var size)) return;
+        meter.Work((left.Ref, right.Ref) switch
+        {
+            (string a, string b) => a.AsSpan().CommonPrefixLength(b) / 64,
+            (BytesObject or ByteArrayObject, BytesObject or ByteArrayObject) => Bytes(left).CommonPrefixLength(Bytes(right)) / 128,
+            _ => Math.Min(size, SizeOf(right)) / 128,
+        });
 
         static long SizeOf(Value value) => value.Ref switch
         {

@@ -97,11 +97,7 @@ internal static partial class PlainData
     {
         if (value.Object is { } item) return TryHashObject(meter, item, seed, depth, out hash);
         if (!value.IsBound) throw new ArgumentException("There is no value to hash.", nameof(value));
-        if (value.Ref is string text)
-        {
-            meter.Work(text.Length / 64);
-            hash = HashString(text, seed);
-        }
+        if (value.Ref is string text) hash = ContentCache.Hash(meter, text, MemoryMarshal.AsBytes(text.AsSpan()), seed);
         else hash = value.IsFloat ? HashFloat(value.Float) : value.IsNone ? 0xFCA8_6420 : HashInteger(value.Bits);
         return true;
     }
@@ -130,8 +126,7 @@ internal static partial class PlainData
                 hash = HashInteger(big.Number);
                 return true;
             case BytesObject bytes:
-                meter.Work(bytes.Count / 128);
-                hash = HashBytes(bytes.Bytes, seed);
+                hash = ContentCache.Hash(meter, bytes, bytes.Bytes, seed);
                 return true;
             case SetObject set:
                 return TryHashSet(meter, set, seed, depth, out hash);
@@ -181,6 +176,7 @@ internal static partial class PlainData
 
     private static bool TryHashSet(Meter meter, SetObject set, int seed, int depth, out long hash)
     {
+        if ((hash = set.CachedHash(seed)) != 0) return true;
         CheckDepth(meter, depth, "while calculating a hash");
         meter.Work(set.Count);
         var all = new CompoundHash(meter, set.Count, isOrdered: false);
@@ -191,7 +187,7 @@ internal static partial class PlainData
             if (!TryHash(meter, set.KeyAt(index), seed, depth + 1, out hash)) return false;
             all.Add(hash);
         }
-        hash = all.Finish();
+        set.CacheHash(seed, hash = all.Finish());
         return true;
     }
 

@@ -43,6 +43,21 @@ public sealed class HiddenStateTests
         class Owner: __getattribute__, method = Asker(), lambda self: 1
         print(Owner().method())
         """, "2")]
+    [InlineData("""
+        from collections import OrderedDict
+        class Key(int):
+            def __hash__(self): return 0
+            def __eq__(self, other): print(int(self), end="")
+        table = OrderedDict.fromkeys("abcdefghi")
+        for i in range(3):
+            table[key := Key(i)] = i
+            table.move_to_end(key, last=False)
+        """, "000101")]
+    [InlineData("""
+        text, items, buffer = "a" * 3000, frozenset(range(99)), bytearray(1)
+        for _ in range(70): hash(text), hash(items), text.isascii(), memoryview(buffer)[0], buffer.append(1)
+        print(len(buffer))
+        """, "71")]
     public void A_script_cannot_tell_that_it_was_restored(string source, string expected)
     {
         VerifiedImage image =

@@ -22,6 +22,18 @@ def with_index(function, place, arguments):
     return function(*arguments)
 
 
+def has_all_of(view, items):
+    return all(item in view for item in items)
+
+
+def has_none_of(view, items):
+    return not any(item in view for item in items)
+
+
+def items_among(view, items):
+    return {item for item in items if item in view}
+
+
 def with_sets(name, left, right):
     return getattr({key for key in left}, name)({key for key in right})
 

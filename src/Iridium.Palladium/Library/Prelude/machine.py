@@ -336,7 +336,7 @@ def hash_by_program(method, value):
 
 
 def hash_items(items):
-    return _combine_hashes([hash(item) for item in items], isinstance(items, tuple))
+    return _cache_hash(items, _combine_hashes([hash(item) for item in items], isinstance(items, tuple)))
 
 
 def find_hashed(table, key, hashed):

@@ -1,4 +1,4 @@
-from _collections import count_items, deque, most_common, move_to_end
+from _collections import count_items, deque, most_common, move_last_to_front, move_to_end
 
 from _mapping import ChainMap, UserDict, _nothing
 from _namedtuple import namedtuple
@@ -99,14 +99,10 @@ class OrderedDict(dict):
         return key, dict.pop(self, key)
 
     def move_to_end(self, key, last=True):
-        if last and move_to_end(self, key):
-            return
-        value = dict.pop(self, key)
-        others = [] if last else list(dict.items(self))
+        if not move_to_end(self, key):
+            dict.__setitem__(self, key, dict.pop(self, key))
         if not last:
-            dict.clear(self)
-        dict.__setitem__(self, key, value)
-        dict.update(self, others)
+            move_last_to_front(self)
 
     def copy(self):
         return type(self)(self)

@@ -74,8 +74,41 @@ class BufferedIOBase(IOBase):
     pass
 
 
+class _Editable:
+    """Content that changes in place. It is sliced and searched like the str or bytes that it was made from."""
+
+    def __init__(self, content):
+        self._width = 4 if isinstance(content, str) else 1
+        self.data = bytearray(self._encode(content))
+        self.is_exported = False
+
+    def _encode(self, part):
+        return part if self._width == 1 else str.encode(part, "utf-32-le", "surrogatepass")
+
+    def __getitem__(self, span):
+        part = self.data[span.start * self._width:span.stop * self._width]
+        return bytes(part) if self._width == 1 else part.decode("utf-32-le", "surrogatepass")
+
+    def find(self, part, start, end):
+        part, found = self._encode(part), start * self._width - 1
+        while (found := self.data.find(part, found + 1, end * self._width)) >= 0:
+            if found % self._width == 0:
+                return found // self._width
+        return -1
+
+    def write(self, place, part):
+        start, part = place * self._width, self._encode(part)
+        if start > len(self.data):
+            self.data += bytes(start - len(self.data))
+        self.data[start:start + len(part)] = part
+
+    def truncate(self, size):
+        del self.data[size * self._width:]
+
+
 class _InMemory(IOBase):
-    """`_parts` holds the data appended since `_content` was last joined."""
+    """Most streams are only appended to or only read. Their `_content` is a str or bytes, and `_parts` holds what was appended since it
+    was last joined. Where that would copy the content again and again, it becomes an `_Editable`."""
 
     def __new__(cls, *args, **kwargs):
         stream = super().__new__(cls)
@@ -88,60 +121,82 @@ class _InMemory(IOBase):
         self._place = 0
         self._size = len(content)
 
-    def _all(self):
+    def _current(self, edits=False):
+        """Returns the content, including all that was appended."""
         self._check_open()
-        if self._parts:
+        content = self._content
+        if not self._parts and not edits:
+            return content
+        tail = self._empty.join(self._parts)
+        start = self._size - len(tail)
+        if type(content) is not _Editable and (edits or start > 8 * len(tail) + 1024):
+            content = _Editable(content)
+        if type(content) is _Editable:
+            content.write(start, tail)
+        else:
+            content += tail
+        self._content = content
+        self._parts.clear()
+        return content
+
+    def getvalue(self):
+        self._check_open()
+        if type(self._content) is _Editable:
+            whole = self._current()[0:self._size]
+            if self._content.is_exported:
+                return whole
+            self._content = whole
+        elif self._parts:
             self._content += self._empty.join(self._parts)
             self._parts.clear()
         return self._content
 
-    def getvalue(self):
-        return self._all()
-
     def write(self, s, /):
         given, s = s, self._checked(s)
-        if self._place == self._size:
+        if self._place == self._size and type(self._content) is not _Editable:
             self._parts.append(s)
         elif s or self.closed:
-            content = self._all()
-            gap = self._filler * (self._place - self._size)
-            self._content = content[:self._place] + gap + s + content[self._place + len(s):]
+            self._current(edits=True).write(self._place, s)
         self._place += len(s)
         if self._place > self._size and s:
             self._size = self._place
         return len(given if self._empty == "" else s)
 
+    def _limit(self, size):
+        return self._size if size is None or (size := _index(size)) < 0 else min(self._place + size, self._size)
+
     def read(self, size=-1, /):
-        content = self._all()
-        start = self._place
-        end = self._size if size is None or (size := _index(size)) < 0 else min(start + size, self._size)
+        content = self._current()
+        start, end = self._place, self._limit(size)
         self._place = max(start, end)
         return content[start:end]
 
     def readline(self, size=-1, /):
-        content = self._all()
+        content = self._current()
         start = self._place
-        end = self._line_end(content, start)
-        if size is not None and (size := _index(size)) >= 0:
-            end = min(end, start + size)
+        end = self._line_end(content, start, self._limit(size))
         self._place = max(start, end)
         return content[start:end]
 
-    def _line_end(self, content, start):
-        found = content.find(self._newline, start)
-        return self._size if found < 0 else found + len(self._newline)
+    def _line_end(self, content, start, limit):
+        found = content.find(self._newline, start, limit)
+        return limit if found < 0 else found + len(self._newline)
 
     def tell(self):
         self._check_open()
         return self._place
 
     def truncate(self, size=None, /):
-        content = self._all()
+        self._check_open()
         size = self._place if size is None else _index(size)
         if size < 0:
             raise ValueError(f"Negative size value {size}")
-        self._content = content[:size]
-        self._size = len(self._content)
+        if size < self._size:
+            if type(self._content) is _Editable or size > self._size // 2:
+                self._current(edits=True).truncate(size)
+            else:
+                self._content = self.getvalue()[:size]
+            self._size = size
         return size
 
     def close(self):
@@ -160,7 +215,6 @@ class StringIO(_InMemory, TextIOBase):
     line_buffering = False
     _closed_text = "I/O operation on closed file"
     _empty = ""
-    _filler = "\0"
     _newline = "\n"
 
     def __init__(self, initial_value="", newline="\n"):
@@ -186,7 +240,7 @@ class StringIO(_InMemory, TextIOBase):
         if type(self) is not StringIO or self._parts or self._place >= self._size:
             return IOBase.__next__(self)
         start = self._place
-        self._place = self._line_end(self._content, start)
+        self._place = self._line_end(self._content, start, self._size)
         return self._content[start:self._place]
 
     def _checked(self, s):
@@ -196,14 +250,21 @@ class StringIO(_InMemory, TextIOBase):
             return s.replace("\n", self._newline)
         return s.replace("\r\n", "\n").replace("\r", "\n") if self._universal else s
 
-    def _line_end(self, content, start):
-        end = _InMemory._line_end(self, content, start)
-        if self._splits_at_return and 0 <= (found := content.find("\r", start, end)) < end - 1:
-            return found + 1 + (content[found + 1] == "\n")
-        return end
+    def _line_end(self, content, start, limit):
+        if not self._splits_at_return:
+            return _InMemory._line_end(self, content, start, limit)
+        # In blocks, because a text can lack either character.
+        for start in range(start, limit, 1024):
+            end = min(start + 1024, limit)
+            feed = content.find("\n", start, end)
+            if (found := content.find("\r", start, end if feed < 0 else feed)) >= 0:
+                return min(found + 1 + (content[found + 1:found + 2] == "\n"), limit)
+            if feed >= 0:
+                return feed + 1
+        return limit
 
     def seek(self, pos, whence=0, /):
-        self._all()
+        self._check_open()
         pos = _index(pos)
         if whence not in (0, 1, 2):
             raise ValueError(f"Invalid whence ({whence}, should be 0, 1 or 2)")
@@ -225,7 +286,6 @@ def _buffer(value):
 class BytesIO(_InMemory, BufferedIOBase):
     __module__ = "_io"
     _empty = b""
-    _filler = b"\0"
     _newline = b"\n"
 
     def __init__(self, initial_bytes=b""):
@@ -235,7 +295,7 @@ class BytesIO(_InMemory, BufferedIOBase):
         return bytes(s if isinstance(s, (bytes, bytearray)) else _buffer(s))
 
     def seek(self, pos, whence=0, /):
-        self._all()
+        self._check_open()
         pos = _index(pos)
         if whence == 0 and pos < 0:
             raise ValueError(f"negative seek value {pos}")
@@ -245,7 +305,9 @@ class BytesIO(_InMemory, BufferedIOBase):
         return self._place
 
     def getbuffer(self):
-        return memoryview(self._all())
+        content = self._current(edits=True)
+        content.is_exported = True
+        return memoryview(content.data)
 
     def readinto(self, buffer, /):
         with _buffer(buffer) as items, items.cast("B") as view:

@@ -169,6 +169,7 @@ internal static class ExceptionMembers
         call.Work(entries.Length / 8);
         Self(ref call).Traceback.Clear();
         Self(ref call).Traceback.AddRange(entries);
+        Self(ref call).ChargedEntries = entries.Length;
         return call[0];
     }
 

@@ -12,6 +12,8 @@ internal static class Intrinsics
         { "_as_hash", "value, /", static (ref call) =>
             HashOf(call.Meter, call[0]) is var hash && hash == -1 && !call.Meter.HasOldHashes ? -2 : hash },
         { "_combine_hashes", "hashes, is_ordered, /", CombineHashes },
+        { "_cache_hash", "items, hash, /", static (ref call) =>
+            { (call[0].Ref as SetObject)?.CacheHash(call.Meter.Seed, call.Integer(1)); return call[1]; } },
         { "_find_key", "table, key, hash, after, /", FindKey },
         { "_key_at", "table, index, /", static (ref call) => At(ref call, Table(ref call).KeyAt((int)call.Integer(1))) },
         { "_item_at", "table, index, /", static (ref call) =>

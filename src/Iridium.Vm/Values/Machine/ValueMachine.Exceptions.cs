@@ -282,7 +282,7 @@ public sealed unsafe partial class ValueMachine
         {
             int length = caught.Arguments.Items is [{ String: { } text }, ..] ? text.Length : 0;
             Meter.Work(length / 64);
-            Meter.Take(caught.Size + StringBytes(length));
+            Meter.Take(ExceptionObject.Bytes + 16L * caught.TakeUnchargedEntries() + StringBytes(length));
         }
         ref Frame frame = ref Frames[Depth];
         Register(op->B) = frame.Handled is { } before ? before : Value.None;

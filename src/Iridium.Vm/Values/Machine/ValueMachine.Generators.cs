@@ -34,7 +34,7 @@ public sealed unsafe partial class ValueMachine
             || generator.Class != Classes.Generator || HandlerAt(generator.Body, generator.Instruction) is null)
             return Value.None;
         Stack[_native.First] = Value.None;
-        return MemoryCounter.Finds(this, item => item == generator) ? Value.None : Defer("close_quietly", generator);
+        return GeneratorSearch.Finds(this, item => item == generator) == false ? Defer("close_quietly", generator) : Value.None;
     }
 
     /// <summary>

@@ -58,7 +58,7 @@ public sealed unsafe partial class ValueMachine
     private bool Join(Op* op, string left, string right)
     {
         long length = (long)left.Length + right.Length;
-        if (!Meter.TryTake(StringBytes(length)) || length > MaxStringLength) return ThrowMemory();
+        if (left.Length > 0 && right.Length > 0 && (!Meter.TryTake(StringBytes(length)) || length > MaxStringLength)) return ThrowMemory();
         Register(op->A) = left + right;
         return true;
     }

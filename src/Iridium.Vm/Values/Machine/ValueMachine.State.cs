@@ -10,6 +10,12 @@ public sealed unsafe partial class ValueMachine
     /// <summary>The stack range that holds the arguments of the running native function.</summary>
     private (int First, int End) _native;
 
+    /// <summary>Looks for references to a deleted generator. Its allowance covers every search of a heap of several thousand objects.</summary>
+    internal ReferenceSearch GeneratorSearch { get; } = new(allowance: 20_000);
+
+    /// <summary>Looks for views of a buffer that is resized. Only a faulty program has one, so its allowance is small.</summary>
+    internal ReferenceSearch ViewSearch { get; } = new(allowance: 50);
+
     /// <summary>Clears stale stack slots so that they keep no objects alive.</summary>
     private void ClearDeadSlots()
     {
@@ -228,5 +234,7 @@ public sealed unsafe partial class ValueMachine
         if (fields.IsReading && !(Enum.IsDefined(Stopped) && Enum.IsDefined(Fault)))
             throw Corrupt("The stop reason is invalid.");
         Meter.Visit(fields);
+        GeneratorSearch.Visit(fields);
+        ViewSearch.Visit(fields);
     }
 }

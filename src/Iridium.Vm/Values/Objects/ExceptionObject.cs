@@ -53,8 +53,20 @@ internal sealed class ExceptionObject : HeapObject
 
     internal override long Size => Bytes + 16 * Traceback.Count;
 
+    /// <summary>The entries of the traceback that have been charged. An exception that is raised again keeps its earlier ones.</summary>
+    internal int ChargedEntries;
+
+    /// <summary>Returns the number of entries that the traceback has gained since the last call.</summary>
+    internal int TakeUnchargedEntries()
+    {
+        int added = Math.Max(0, Traceback.Count - ChargedEntries);
+        ChargedEntries = Traceback.Count;
+        return added;
+    }
+
     internal override void Visit(IFieldVisitor fields)
     {
+        if (fields.SnapshotFormat >= 6) fields.Visit(ref ChargedEntries);
         (TupleObject? arguments, ExceptionObject? cause, ExceptionObject? context) = (Arguments, Cause, Context);
         fields.Visit(ref arguments);
         fields.Visit(ref cause);

@@ -48,6 +48,9 @@ internal abstract class HashTable : HeapObject
 
     public int Count { get; private set; }
 
+    /// <summary>The seed with which this table hashes strings.</summary>
+    internal int Seed => _seed;
+
     internal override DictObject? Attributes { get; set; }
 
     /// <summary>
@@ -207,6 +210,39 @@ internal abstract class HashTable : HeapObject
         Entry entry = _entries[index];
         RemoveAt(meter, index);
         AddFolded(meter, entry.Key, entry.Hash, entry.Item);
+    }
+
+    /// <summary>Makes the last entry the first one. The table must not be empty.</summary>
+    public void MoveLastToFront(Meter meter)
+    {
+        if (Count == 1) return;
+        if (Start == 0) MakeRoomInFront(meter);
+        Entry entry = _entries[_used - 1];
+        RemoveAt(meter, _used - 1);
+        entry.Next = 0;
+        if (_buckets is not null)
+        {
+            // A restored table links its entries in order, which puts the first one last among the strings, or among the other keys.
+            ref int link = ref LinkAfterStrings(entry.Hash, out _);
+            for (; entry.Key.Ref is not string && link != 0; link = ref _entries[link - 1].Next) meter.Work(1);
+            (entry.Next, link) = (link, Start);
+        }
+        _entries[--Start] = entry;
+        Count++;
+    }
+
+    /// <summary>Centers the entries in a table that they fill at most half of.</summary>
+    private void MakeRoomInFront(Meter meter)
+    {
+        int capacity = Math.Max(_entries.Length, (int)System.Numerics.BitOperations.RoundUpToPowerOf2(2 * (uint)Count));
+        meter.Take(EntryBytes * (capacity - _entries.Length));
+        meter.Work(capacity / 2);
+        var entries = new Entry[capacity];
+        int start = (capacity - Count) / 2, used = start;
+        for (int index = 0; index < _used; index++)
+            if (_entries[index].Key.IsBound) entries[used++] = _entries[index];
+        (_entries, Start, _used) = (entries, start, used);
+        if (capacity > WithoutBuckets) Index();
     }
 
     public void Clear()

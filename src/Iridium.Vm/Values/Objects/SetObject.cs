@@ -6,7 +6,19 @@ internal sealed class SetObject(Meter meter, bool isFrozen = false, ClassObject?
 {
     private bool _isFrozen = isFrozen;
 
+    /// <summary>The hash of a frozenset, or 0. It saves fuel, so snapshots include it.</summary>
+    private long _hash;
+
     public bool IsFrozen => _isFrozen;
+
+    /// <summary>Returns the hash that <see cref="CacheHash"/> was given, or 0.</summary>
+    public long CachedHash(int seed) => seed == Seed ? _hash : 0;
+
+    /// <summary>Remembers a frozenset's hash, unless other programs share the set. A hash of 0 forgets it.</summary>
+    public void CacheHash(int seed, long hash)
+    {
+        if (_isFrozen && Mark != Shared && seed == Seed) _hash = hash;
+    }
 
     /// <summary>Adds a key if it is absent.</summary>
     /// <returns>False, with no change, if user code is needed to find the key.</returns>
@@ -16,6 +28,7 @@ internal sealed class SetObject(Meter meter, bool isFrozen = false, ClassObject?
     internal override void Visit(IFieldVisitor fields)
     {
         fields.Visit(ref _isFrozen);
+        if (_isFrozen && fields.SnapshotFormat >= 6) fields.Visit(ref _hash);
         base.Visit(fields);
     }
 }

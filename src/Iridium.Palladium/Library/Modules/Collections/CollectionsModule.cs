@@ -11,6 +11,7 @@ internal static class CollectionsModule
         { "count_items", "counts, items, /", CountItems },
         { "most_common", "counts, limit, /", MostCommon },
         { "move_to_end", "table, key, /", MoveToEnd },
+        { "move_last_to_front", "table, /", MoveLastToFront },
         { "copy_plain", "value, default, /", PlainCopy.Copy },
     })
     {
@@ -50,6 +51,12 @@ internal static class CollectionsModule
         if (!table.TryFind(call.Meter, call[1], out int index) || index < 0) return false;
         table.MoveToEnd(call.Meter, index);
         return true;
+    }
+
+    private static Value MoveLastToFront(ref NativeCall call)
+    {
+        if (call.Object<DictObject>(0) is { Count: > 0 } table) table.MoveLastToFront(call.Meter);
+        return Value.None;
     }
 
     /// <summary>Increments a dict's count for each item.</summary>

@@ -12,28 +12,15 @@ internal static partial class BytesMembers
         ("capitalize", "self, /", []),
         ("center", "self, width, fillchar=, /", [2]),
         ("expandtabs", "self, /, tabsize=8", []),
-        ("isalnum", "self, /", []),
-        ("isalpha", "self, /", []),
-        ("isascii", "self, /", []),
-        ("isdigit", "self, /", []),
-        ("islower", "self, /", []),
-        ("isspace", "self, /", []),
-        ("istitle", "self, /", []),
-        ("isupper", "self, /", []),
         ("ljust", "self, width, fillchar=, /", [2]),
         ("lower", "self, /", []),
-        ("lstrip", "self, bytes=None, /", [1]),
         ("partition", "self, sep, /", [1]),
-        ("removeprefix", "self, prefix, /", [1]),
-        ("removesuffix", "self, suffix, /", [1]),
         ("replace", "self, old, new, count=-1, /", [1, 2]),
         ("rjust", "self, width, fillchar=, /", [2]),
         ("rpartition", "self, sep, /", [1]),
         ("rsplit", "self, /, sep=None, maxsplit=-1", [1]),
-        ("rstrip", "self, bytes=None, /", [1]),
         ("split", "self, /, sep=None, maxsplit=-1", [1]),
         ("splitlines", "self, /, keepends=False", []),
-        ("strip", "self, bytes=None, /", [1]),
         ("swapcase", "self, /", []),
         ("title", "self, /", []),
         ("upper", "self, /", []),
@@ -42,6 +29,7 @@ internal static partial class BytesMembers
 
     private static void AddStringMethods(MemberTable table)
     {
+        AddScans(table);
         foreach ((string name, string parameters, int[] parts) in StringMethods)
         {
             var method = (NativeFunction)StringMembers.Table.Members[name].Ref!;
@@ -51,6 +39,10 @@ internal static partial class BytesMembers
 
     private static Value CallStringMethod(ref NativeCall call, NativeFunction method, int[] parts)
     {
+        // Padding that adds nothing takes constant time.
+        if (method.Name is "center" or "ljust" or "rjust" or "zfill" && call[0].Ref is BytesObject whole && call[1].IsInteger && call[1].Bits <= whole.Count
+            && (call.Count < 3 || !call.Has(2) || call[2].Ref is BytesObject { Count: 1 }))
+            return whole;
         Span<Value> arguments = call.Meter.Scratch<Value>(call.Count);
         for (int index = 0; index < arguments.Length; index++) arguments[index] = call[index];
         arguments[0] = ToText(ref call, Self(ref call), hidesFeeds: method.Name == "splitlines");
@@ -63,9 +55,8 @@ internal static partial class BytesMembers
                 continue;
             }
             if (!BytesLike.CanRead(call[part]))
-                return call.Raise(ErrorKind.TypeError, method.Name is "center" or "ljust" or "rjust"
-                    ? $"{method.Name}() argument 2 must be a byte string of length 1, not {Classes.Of(call[part]).FullName}"
-                    : $"a bytes-like object is required, not '{Classes.Of(call[part]).FullName}'");
+                return method.Name is not ("center" or "ljust" or "rjust") ? RaiseNotBytes(ref call, part) : call.Raise(
+                    ErrorKind.TypeError, $"{method.Name}() argument 2 must be a byte string of length 1, not {Classes.Of(call[part]).FullName}");
             arguments[part] = ToText(ref call, BytesLike.Read(call[part]));
         }
         var text = new NativeCall(call.Machine, ref arguments[0], arguments.Length, method);

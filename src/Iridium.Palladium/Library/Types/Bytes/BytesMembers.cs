@@ -131,6 +131,7 @@ internal static partial class BytesMembers
         if (call[1].Ref is not SliceObject slice)
             return (long)bytes[SequenceItems.ResolveIndex(call[1], bytes.Length, type, type == "byte" ? "index out of range" : "bytearray index out of range")];
         SliceIndexes range = SliceIndexes.Of(slice, bytes.Length);
+        if (range.Step == 1 && range.Count == bytes.Length && call[0].Ref is BytesObject) return call[0];
         byte[] taken = Reserve(ref call, range.Count);
         if (range.Step == 1 && range.Count > 0) bytes.Slice(range.Start, range.Count).CopyTo(taken);
         else
@@ -147,6 +148,7 @@ internal static partial class BytesMembers
             return call.Raise(ErrorKind.TypeError, $"can't concat {Classes.Of(call[1]).FullName} to {Classes.Of(call[0]).FullName}");
         ReadOnlySpan<byte> left = Self(ref call);
         ReadOnlySpan<byte> right = BytesLike.Read(call[1]);
+        if (call[0].Ref is BytesObject && (right.IsEmpty || left.IsEmpty && call[1].Ref is BytesObject)) return call[right.IsEmpty ? 0 : 1];
         byte[] sum = Reserve(ref call, (long)left.Length + right.Length);
         left.CopyTo(sum);
         right.CopyTo(sum.AsSpan(left.Length));

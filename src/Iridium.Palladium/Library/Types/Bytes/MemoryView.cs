@@ -75,7 +75,7 @@ internal sealed class MemoryView() : LibraryObject(Type)
 
     /// <summary>CPython counts the views of a <c>bytearray</c>. Here the live objects are searched, if there ever was one.</summary>
     public static bool ExistsOf(ValueMachine machine, ByteArrayObject array) => array.MayHaveView =
-        array.MayHaveView && MemoryCounter.Finds(machine, item => (item as MemoryView)?.Storage == array);
+        array.MayHaveView && machine.ViewSearch.Finds(machine, item => (item as MemoryView)?.Storage == array) == true;
 
     public BytesObject ToBytes(Meter meter)
     {

@@ -131,8 +131,10 @@ internal static class IntegerArithmetic
     public static BigInteger ShiftRight(Meter meter, BigInteger value, BigInteger count)
     {
         if (count.Sign < 0) throw ProgramErrors.Value("negative shift count");
-        if (count > value.GetBitLength()) return value.Sign < 0 ? BigInteger.MinusOne : BigInteger.Zero;
-        Charge(meter, value.GetBitLength());
+        long bits = BigInteger.Abs(value).GetBitLength();
+        if (count > bits) return value.Sign < 0 ? BigInteger.MinusOne : BigInteger.Zero;
+        // Rounding a negative number down depends on all the bits that are shifted out.
+        Charge(meter, value.Sign < 0 ? bits : bits - (long)count);
         return value >> (int)count;
     }
 

@@ -23,23 +23,23 @@ internal static class IntegerMembers
             { "__divmod__", "self, value, /", static (ref call) => Divide(ref call, call[0], call[1]) },
             { "__rdivmod__", "self, value, /", static (ref call) => Divide(ref call, call[1], call[0]) },
             { "__neg__", "self, /", static (ref call) => Value.Of(-Self(ref call)) },
-            { "__pos__", "self, /", static (ref call) => Value.Of(Self(ref call)) },
+            { "__pos__", "self, /", Exact },
             { "__invert__", "self, /", static (ref call) => Value.Of(-Self(ref call) - 1) },
-            { "__abs__", "self, /", static (ref call) => Value.Of(BigInteger.Abs(Self(ref call))) },
-            { "__bool__", "self, /", static (ref call) => !Self(ref call).IsZero },
-            { "__int__", "self, /", static (ref call) => Value.Of(Self(ref call)) },
-            { "__index__", "self, /", static (ref call) => Value.Of(Self(ref call)) },
-            { "__trunc__", "self, /", static (ref call) => Value.Of(Self(ref call)) },
-            { "__floor__", "self, /", static (ref call) => Value.Of(Self(ref call)) },
-            { "__ceil__", "self, /", static (ref call) => Value.Of(Self(ref call)) },
+            { "__abs__", "self, /", static (ref call) => Peek(ref call).Sign < 0 ? Value.Of(-Self(ref call)) : Exact(ref call) },
+            { "__bool__", "self, /", static (ref call) => !Peek(ref call).IsZero },
+            { "__int__", "self, /", Exact },
+            { "__index__", "self, /", Exact },
+            { "__trunc__", "self, /", Exact },
+            { "__floor__", "self, /", Exact },
+            { "__ceil__", "self, /", Exact },
             { "__float__", "self, /", static (ref call) => PlainData.ToFloat(Self(ref call)) },
             { "__round__", "self, ndigits=None, /", Round },
-            { "real", static (ref call) => Value.Of(Self(ref call)) },
+            { "real", Exact },
             { "imag", static (ref call) => 0 },
-            { "numerator", static (ref call) => Value.Of(Self(ref call)) },
+            { "numerator", Exact },
             { "denominator", static (ref call) => 1 },
-            { "conjugate", "self, /", static (ref call) => Value.Of(Self(ref call)) },
-            { "bit_length", "self, /", static (ref call) => BigInteger.Abs(Self(ref call)).GetBitLength() },
+            { "conjugate", "self, /", Exact },
+            { "bit_length", "self, /", static (ref call) => BigInteger.Abs(Peek(ref call)).GetBitLength() },
             { "bit_count", "self, /", static (ref call) => (long)BigInteger.PopCount(BigInteger.Abs(Self(ref call))) },
             { "as_integer_ratio", "self, /", static (ref call) => new TupleObject([Value.Of(Self(ref call)), 1]) },
             { "is_integer", "self, /", static (ref call) => true },
@@ -52,8 +52,12 @@ internal static class IntegerMembers
         AddOperation(table, "mod", static (meter, left, right) =>
             IntegerArithmetic.Divide(meter, left, right, "integer modulo by zero").Remainder);
         AddOperation(table, "lshift", IntegerArithmetic.ShiftLeft);
-        AddOperation(table, "rshift", IntegerArithmetic.ShiftRight);
-        AddOperation(table, "and", static (meter, left, right) => Combine(meter, left, right, left & right));
+        table.Add("__rshift__", "self, value, /", static (ref call) => IsInteger(call[1])
+            ? Value.Of(IntegerArithmetic.ShiftRight(call.Meter, Peek(ref call), Integer(call[1]))) : SingletonObject.NotImplemented);
+        table.Add("__rrshift__", "self, value, /", static (ref call) => IsInteger(call[1])
+            ? Value.Of(IntegerArithmetic.ShiftRight(call.Meter, Integer(call[1]), Peek(ref call))) : SingletonObject.NotImplemented);
+        table.Add("__and__", "self, value, /", And);
+        table.Add("__rand__", "self, value, /", And);
         AddOperation(table, "or", static (meter, left, right) => Combine(meter, left, right, left | right));
         AddOperation(table, "xor", static (meter, left, right) => Combine(meter, left, right, left ^ right));
         Comparisons.AddTo(table, IsInteger);
@@ -71,6 +75,19 @@ internal static class IntegerMembers
             ? Value.Of(operation(call.Meter, Integer(call[1]), Self(ref call))) : SingletonObject.NotImplemented);
     }
 
+    /// <summary>A nonnegative mask selects only as many digits of the other operand as it has itself.</summary>
+    private static Value And(ref NativeCall call)
+    {
+        if (!IsInteger(call[1])) return SingletonObject.NotImplemented;
+        (BigInteger left, BigInteger right) = (Peek(ref call), Integer(call[1]));
+        (left, right) = (Masked(call.Meter, call[0], right), Masked(call.Meter, call[1], left));
+        return Value.Of(Combine(call.Meter, left, right, left & right));
+
+        static BigInteger Masked(Meter meter, Value value, BigInteger mask) =>
+            mask.Sign < 0 || PlainData.Unwrap(value).Ref is not BigIntegerObject big ? Integer(value)
+            : mask <= long.MaxValue ? long.CreateTruncating(big.Number) : ContentCache.Shorten(meter, big, mask.GetBitLength());
+    }
+
     private static BigInteger Combine(Meter meter, BigInteger left, BigInteger right, BigInteger result)
     {
         IntegerArithmetic.Charge(meter, Math.Max(left.GetBitLength(), right.GetBitLength()));
@@ -81,12 +98,17 @@ internal static class IntegerMembers
 
     private static BigInteger Integer(Value value) => PlainData.Integer(PlainData.Unwrap(value));
 
+    /// <summary>Returns the receiver without a charge, for an operation that does not read all its digits.</summary>
+    private static BigInteger Peek(ref NativeCall call) => IsInteger(call[0]) ? Integer(call[0])
+        : throw ProgramErrors.Type($"descriptor requires a 'int' object but received a '{Classes.Of(call[0]).FullName}'");
+
+    /// <summary>Returns the receiver as a plain <c>int</c>.</summary>
+    private static Value Exact(ref NativeCall call) => PlainData.Unwrap(call[0]).Ref is BigIntegerObject big ? big : Value.Of(Peek(ref call));
+
     /// <summary>Charges for one pass over a large integer and for a result of the same size.</summary>
     private static BigInteger Self(ref NativeCall call)
     {
-        if (!IsInteger(call[0]))
-            throw ProgramErrors.Type($"descriptor requires a 'int' object but received a '{Classes.Of(call[0]).FullName}'");
-        BigInteger number = Integer(call[0]);
+        BigInteger number = Peek(ref call);
         if (!call[0].IsIntegral) IntegerArithmetic.Charge(call.Meter, number.GetBitLength());
         return number;
     }
@@ -137,7 +159,7 @@ internal static class IntegerMembers
                 : call.Raise(ErrorKind.ValueError, $"invalid literal for int() with base {radix}: {IntegerText.Describe(value)}");
         if (call.Has(2)) return call.Raise(ErrorKind.TypeError, "int() can't convert non-string with explicit base");
         bool isOwn = value.Ref == call[1].Ref || call.Machine.FindMember(call[1], "__int__").Ref is NativeFunction;
-        if (isOwn && IsInteger(value)) return Payloads.Give(ref call, type, Value.Of(Integer(value)));
+        if (isOwn && IsInteger(value)) return Payloads.Give(ref call, type, value.Ref is BigIntegerObject ? value : Value.Of(Integer(value)));
         if (isOwn && value.IsFloat) return Payloads.Give(ref call, type, Value.Of(NumberText.ToInteger(value.Float)));
         if (value.Ref is LibraryObject && call.Machine.FindMember(value, "__int__").Ref is NativeFunction convert)
             return Payloads.Give(ref call, type, call.Call(convert, value));

@@ -30,6 +30,7 @@ internal static class DictViewMembers
             table.Add(name, "self, value, /", (ref call) => Compare(ref call, name));
         table.Add("isdisjoint", "self, other, /", static (ref call) =>
             (Common(ref call) ?? default).Ref is SetObject common ? common.Count == 0
+            : Lopsided(ref call) is var (large, small) ? call.Defer("has_none_of", large, small)
             : TryMakeSet(ref call, call[0], out SetObject set) ? CallMember(ref call, "isdisjoint", set, call[1]) : default);
         return table;
     }
@@ -56,6 +57,7 @@ internal static class DictViewMembers
         if (!Iterables.IsIterable(call.Machine, left))
             return call.Raise(ErrorKind.TypeError, $"'{Classes.Of(left).FullName}' object is not iterable");
         if (name == "and" && Common(ref call) is { } common) return common;
+        if (name == "and" && Lopsided(ref call) is var (large, small)) return call.Defer("items_among", large, small);
         string method = name switch
         {
             "or" => "union", "and" => "intersection", "sub" => "difference", _ => "symmetric_difference",
@@ -67,6 +69,9 @@ internal static class DictViewMembers
     {
         if (call[1].Ref is not SetObject and not DictViewObject) return SingletonObject.NotImplemented;
         if (name == "__ge__" && (Common(ref call) ?? default).Ref is SetObject common) return common.Count == TableOf(call[1])!.Count;
+        (Value small, Value large) = name is "__ge__" or "__gt__" ? (call[1], call[0]) : (call[0], call[1]);
+        if (CountOf(small) is { } fewer && CountOf(large) is { } more && (name is "__eq__" or "__ne__" ? fewer != more : fewer > more)) return name == "__ne__";
+        if (IsMuchSmaller(ref call, small, large)) return call.Defer("has_all_of", large, small);
         return TryMakeSet(ref call, call[0], out SetObject left) && TryMakeSet(ref call, call[1], out SetObject right)
             ? CallMember(ref call, name, left, right) : default;
     }
@@ -74,6 +79,22 @@ internal static class DictViewMembers
     /// <summary>Intersects a large view of keys with a few keys without copying it; null for other operands, or if user code must compare.</summary>
     private static Value? Common(ref NativeCall call) => TableOf(call[0]) is { } large && TableOf(call[1]) is { } small && small.Count < large.Count / 16
         ? SetMembers.TryIntersectWithSmall(call.Meter, large, small) : null;
+
+    /// <summary>Whether looking up the items of one collection in the other is cheaper than copying both into sets.</summary>
+    private static bool IsMuchSmaller(ref NativeCall call, Value small, Value large) =>
+        CountOf(small) < CountOf(large) / 16 && call.Machine.HasPrelude("has_all_of");
+
+    private static (Value Large, Value Small)? Lopsided(ref NativeCall call) => IsMuchSmaller(ref call, call[1], call[0]) ? (call[0], call[1])
+        : call[1].Ref is DictViewObject && IsMuchSmaller(ref call, call[0], call[1]) ? (call[1], call[0]) : null;
+
+    private static int? CountOf(Value items) => items.Ref switch
+    {
+        DictViewObject view => view.Class == DictViewObject.Values ? null : view.Dict.Count,
+        SetObject { Class.IsBuiltIn: true } set => set.Count,
+        ListObject { Class.IsBuiltIn: true } list => list.Count,
+        TupleObject { Class.IsBuiltIn: true } tuple => tuple.Count,
+        _ => null,
+    };
 
     private static HashTable? TableOf(Value keys) => keys.Ref is DictViewObject view && view.Class == DictViewObject.Keys ? view.Dict : keys.Ref as SetObject;
 

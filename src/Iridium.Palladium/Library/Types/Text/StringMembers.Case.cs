@@ -85,11 +85,7 @@ internal static partial class StringMembers
     private static Value IsSpace(ref NativeCall call) =>
         All(ref call, static code => code < 0x10000 && Characters.IsSpace((char)code));
 
-    private static Value IsAscii(ref NativeCall call)
-    {
-        call.Meter.Scan<byte>(call.String(0).Length);
-        return Ascii.IsValid(call.String(0));
-    }
+    private static Value IsAscii(ref NativeCall call) => ContentCache.IsAscii(call.Meter, call.String(0));
 
     private static Value IsPrintable(ref NativeCall call) => call.String(0).Length == 0 || All(ref call, Literals.IsPrintable).Bits != 0;
 
@@ -105,12 +101,12 @@ internal static partial class StringMembers
     private static Value IsTitle(ref NativeCall call)
     {
         string text = call.String(0);
-        call.Work(CaseWork(text));
         bool found = false;
         bool isWithinWord = false;
         for (int offset = 0; offset < text.Length; offset += CodePoints.IsPair(text, offset) ? 2 : 1)
         {
             int code = Characters.CodeAt(text, offset);
+            call.Work(CaseWork(code));
             bool isHigh = Characters.IsUpper(code) || Characters.IsTitle(code);
             bool isLow = !isHigh && Characters.IsLower(code);
             if (isWithinWord ? isHigh : isLow) return false;
@@ -121,16 +117,16 @@ internal static partial class StringMembers
     }
 
     /// <summary>Outside ASCII each character is looked up in several tables.</summary>
-    private static long CaseWork(string text) => text.Length * (System.Text.Ascii.IsValid(text) ? 1L : 4L);
+    private static long CaseWork(int code) => code < 0x80 ? 1 : 4;
 
     private static Value HasCase(ref NativeCall call, Func<int, bool> wanted)
     {
         string text = call.String(0);
-        call.Work(CaseWork(text));
         bool found = false;
         for (int offset = 0; offset < text.Length; offset += CodePoints.IsPair(text, offset) ? 2 : 1)
         {
             int code = Characters.CodeAt(text, offset);
+            call.Work(CaseWork(code));
             if (wanted(code)) found = true;
             else if (Characters.IsCased(code)) return false;
         }

@@ -146,7 +146,7 @@ internal static partial class StringMembers
         string text = call.String(0);
         if (PlainData.Unwrap(call[1]).Ref is not string other)
             return SingletonObject.NotImplemented;
-        call.Meter.Reserve(ValueMachine.StringBytes((long)text.Length + other.Length));
+        if (text.Length > 0 && other.Length > 0) call.Meter.Reserve(ValueMachine.StringBytes((long)text.Length + other.Length));
         return string.Concat(text, other);
     }
 

@@ -1,0 +1,60 @@
+using System.Numerics;
+using System.Runtime.CompilerServices;
+using System.Text;
+
+namespace Iridium.Vm.Values;
+
+/// <summary>
+/// Remembers facts about one program's large immutable values, which CPython looks up in constant time. Each fact takes one pass to
+/// compute, and creating the value has paid for that. No charge depends on the cache, because a restored machine has an empty one.
+/// </summary>
+internal sealed class ContentCache
+{
+    /// <summary>A value of up to this many bytes is read again each time. Callers charge for no more than that.</summary>
+    public const int MaxUncachedBytes = 4096;
+
+    /// <summary>How many times shorter than an integer its cached low part is. No program is charged for that memory.</summary>
+    private const int LowPartDivisor = 16;
+
+    private readonly ConditionalWeakTable<object, Facts> _facts = [];
+
+    /// <summary>Hashes a string or a <see cref="BytesObject"/>, given its content.</summary>
+    public static long Hash(Meter meter, object owner, ReadOnlySpan<byte> content, int seed)
+    {
+        meter.Work(Math.Min(content.Length, MaxUncachedBytes) / 128);
+        if (content.Length <= MaxUncachedBytes) return PlainData.HashBytes(content, seed);
+        Facts facts = FactsOf(meter, owner);
+        for (SeededHash? known = facts.Hashes; known is not null; known = known.Next)
+            if (known.Seed == seed) return known.Hash;
+        return (facts.Hashes = new SeededHash(seed, PlainData.HashBytes(content, seed), facts.Hashes)).Hash;
+    }
+
+    public static bool IsAscii(Meter meter, string text)
+    {
+        meter.Scan<byte>(Math.Min(text.Length, MaxUncachedBytes / sizeof(char)));
+        return text.Length <= MaxUncachedBytes / sizeof(char) ? Ascii.IsValid(text) : FactsOf(meter, text).IsAscii ??= Ascii.IsValid(text);
+    }
+
+    /// <summary>Returns a number that has the same lowest bits in two's complement, and is not many times longer than they are.</summary>
+    /// <remarks>.NET has no way to read part of an integer's digits.</remarks>
+    public static BigInteger Shorten(Meter meter, BigIntegerObject number, long bits)
+    {
+        while (number.Size > MaxUncachedBytes && BigInteger.Abs(number.Number).GetBitLength() / LowPartDivisor is var kept && kept >= bits)
+            number = FactsOf(meter, number).LowPart ??= new BigIntegerObject(number.Number & ((BigInteger.One << (int)kept) - 1));
+        return number.Number;
+    }
+
+    private static Facts FactsOf(Meter meter, object owner) => (meter.Contents ??= new())._facts.GetOrCreateValue(owner);
+
+    private sealed class Facts
+    {
+        /// <summary>A program has two seeds: its own, and that of its constant sets.</summary>
+        public SeededHash? Hashes { get; set; }
+
+        public bool? IsAscii { get; set; }
+
+        public BigIntegerObject? LowPart { get; set; }
+    }
+
+    private sealed record SeededHash(int Seed, long Hash, SeededHash? Next);
+}

@@ -1,0 +1,29 @@
+namespace Iridium.Vm.Values;
+
+/// <summary>
+/// Searches the live objects where CPython reads a reference count. A search costs fuel for every object, so a loop over a large heap
+/// would be quadratic. Searches that find nothing are therefore paid from a budget, and are skipped while it is overdrawn.
+/// </summary>
+/// <param name="allowance">The fuel that each request adds to the budget, and so the most that one costs on average.</param>
+internal sealed class ReferenceSearch(long allowance)
+{
+    private const long MaxBudget = 500_000;
+
+    private long _budget = MaxBudget;
+
+    /// <returns>Whether a live object satisfies the predicate, or null if the search was skipped.</returns>
+    public bool? Finds(ValueMachine machine, Predicate<HeapObject> isWanted)
+    {
+        _budget = Math.Min(MaxBudget, _budget + allowance);
+        if (_budget <= 0) return null;
+        long debt = machine.Meter.Debt;
+        if (MemoryCounter.Finds(machine, isWanted)) return true;
+        _budget -= machine.Meter.Debt - debt;
+        return false;
+    }
+
+    public void Visit(IFieldVisitor fields)
+    {
+        if (fields.SnapshotFormat >= 6) fields.Visit(ref _budget);
+    }
+}
