@@ -13,8 +13,8 @@ internal sealed class ContentCache
     /// <summary>A value of up to this many bytes is read again each time. Callers charge for no more than that.</summary>
     public const int MaxUncachedBytes = 4096;
 
-    /// <summary>How many times shorter than an integer its cached low part is. No program is charged for that memory.</summary>
-    private const int LowPartDivisor = 16;
+    /// <summary>How many times shorter than an integer its cached parts are. No program is charged for that memory.</summary>
+    private const int PartDivisor = 16;
 
     private readonly ConditionalWeakTable<object, Facts> _facts = [];
 
@@ -37,11 +37,20 @@ internal sealed class ContentCache
 
     /// <summary>Returns a number that has the same lowest bits in two's complement, and is not many times longer than they are.</summary>
     /// <remarks>.NET has no way to read part of an integer's digits.</remarks>
-    public static BigInteger Shorten(Meter meter, BigIntegerObject number, long bits)
+    public static BigInteger LowPart(Meter meter, BigIntegerObject number, long bits)
     {
-        while (number.Size > MaxUncachedBytes && BigInteger.Abs(number.Number).GetBitLength() / LowPartDivisor is var kept && kept >= bits)
+        while (number.Size > MaxUncachedBytes && BigInteger.Abs(number.Number).GetBitLength() / PartDivisor is var kept && kept >= bits)
             number = FactsOf(meter, number).LowPart ??= new BigIntegerObject(number.Number & ((BigInteger.One << (int)kept) - 1));
         return number.Number;
+    }
+
+    /// <summary>Returns a number and a count whose right shift has the same result, where the number is not many times longer than that.</summary>
+    public static (BigInteger Number, BigInteger Count) HighPart(Meter meter, BigIntegerObject number, BigInteger count)
+    {
+        while (number.Size > MaxUncachedBytes && BigInteger.Abs(number.Number).GetBitLength() is var bits && bits - bits / PartDivisor is var dropped
+            && count >= dropped && count <= bits)
+            (number, count) = (FactsOf(meter, number).HighPart ??= new BigIntegerObject(number.Number >> (int)dropped), count - dropped);
+        return (number.Number, count);
     }
 
     private static Facts FactsOf(Meter meter, object owner) => (meter.Contents ??= new())._facts.GetOrCreateValue(owner);
@@ -54,6 +63,8 @@ internal sealed class ContentCache
         public bool? IsAscii { get; set; }
 
         public BigIntegerObject? LowPart { get; set; }
+
+        public BigIntegerObject? HighPart { get; set; }
     }
 
     private sealed record SeededHash(int Seed, long Hash, SeededHash? Next);

@@ -133,8 +133,7 @@ internal static class IntegerArithmetic
         if (count.Sign < 0) throw ProgramErrors.Value("negative shift count");
         long bits = BigInteger.Abs(value).GetBitLength();
         if (count > bits) return value.Sign < 0 ? BigInteger.MinusOne : BigInteger.Zero;
-        // Rounding a negative number down depends on all the bits that are shifted out.
-        Charge(meter, value.Sign < 0 ? bits : bits - (long)count);
+        Charge(meter, bits);
         return value >> (int)count;
     }
 

@@ -52,10 +52,8 @@ internal static class IntegerMembers
         AddOperation(table, "mod", static (meter, left, right) =>
             IntegerArithmetic.Divide(meter, left, right, "integer modulo by zero").Remainder);
         AddOperation(table, "lshift", IntegerArithmetic.ShiftLeft);
-        table.Add("__rshift__", "self, value, /", static (ref call) => IsInteger(call[1])
-            ? Value.Of(IntegerArithmetic.ShiftRight(call.Meter, Peek(ref call), Integer(call[1]))) : SingletonObject.NotImplemented);
-        table.Add("__rrshift__", "self, value, /", static (ref call) => IsInteger(call[1])
-            ? Value.Of(IntegerArithmetic.ShiftRight(call.Meter, Integer(call[1]), Peek(ref call))) : SingletonObject.NotImplemented);
+        table.Add("__rshift__", "self, value, /", static (ref call) => ShiftRight(ref call, call[0], call[1]));
+        table.Add("__rrshift__", "self, value, /", static (ref call) => ShiftRight(ref call, call[1], call[0]));
         table.Add("__and__", "self, value, /", And);
         table.Add("__rand__", "self, value, /", And);
         AddOperation(table, "or", static (meter, left, right) => Combine(meter, left, right, left | right));
@@ -75,6 +73,14 @@ internal static class IntegerMembers
             ? Value.Of(operation(call.Meter, Integer(call[1]), Self(ref call))) : SingletonObject.NotImplemented);
     }
 
+    private static Value ShiftRight(ref NativeCall call, Value left, Value right)
+    {
+        if (!IsInteger(left) || !IsInteger(right)) return SingletonObject.NotImplemented;
+        (BigInteger number, BigInteger count) = PlainData.Unwrap(left).Ref is BigIntegerObject big
+            ? ContentCache.HighPart(call.Meter, big, Integer(right)) : (Integer(left), Integer(right));
+        return Value.Of(IntegerArithmetic.ShiftRight(call.Meter, number, count));
+    }
+
     /// <summary>A nonnegative mask selects only as many digits of the other operand as it has itself.</summary>
     private static Value And(ref NativeCall call)
     {
@@ -85,7 +91,7 @@ internal static class IntegerMembers
 
         static BigInteger Masked(Meter meter, Value value, BigInteger mask) =>
             mask.Sign < 0 || PlainData.Unwrap(value).Ref is not BigIntegerObject big ? Integer(value)
-            : mask <= long.MaxValue ? long.CreateTruncating(big.Number) : ContentCache.Shorten(meter, big, mask.GetBitLength());
+            : mask <= long.MaxValue ? long.CreateTruncating(big.Number) : ContentCache.LowPart(meter, big, mask.GetBitLength());
     }
 
     private static BigInteger Combine(Meter meter, BigInteger left, BigInteger right, BigInteger result)
