@@ -128,7 +128,7 @@ internal sealed class ProgramRuntime
     public DateTimeOffset? NextWakeUp => NextDeadline is var next and < long.MaxValue ? _log.Clock.ToWall(next) : null;
 
     /// <summary>The oldest tasks of a service that wait for something.</summary>
-    public ImmutableArray<ProgramTask> Tasks => _executor is { RunExit: null, Current: { Calls.Loop: { Exists: true } loop } current }
+    public ImmutableArray<ProgramTask> Tasks => _executor is { RunExit: null, Current: { Calls.Loop: { TaskCount: > 0 } loop } current }
         ? [.. new WaitingTasks(current.Machine, loop).Read(MaxDescribedTasks).Select(task => new ProgramTask(
             task.Name, _inbox.FindTask(task.Call) is { Sender: not 0 } call ? new CallId(_context.Id.Name, call.Key.ToString()).ToString() : null,
             task.Function, task.File, task.Line, task.Source, task.WaitsFor, task.Deadline is { } due ? _log.Clock.ToWall(due) : null))]
@@ -270,6 +270,7 @@ internal sealed class ProgramRuntime
             fuel -= EventFuel;
         }
         _output.Flush(_log.IsLive ? now : _log.Clock.Now);
+        if (_log.IsLive && _executor is { Calls: 1, CanRun: false, Current: { IsRunning: false } current } && _host.Operations.Count == 0) current.ParkOnce();
     }
 
     /// <summary>Delivers the result of a <see cref="ProgramEffect.CallHost"/>, unless the program no longer waits for it.</summary>

@@ -37,6 +37,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         _module = module;
         if (module.Length > 0) Values.StartAt(module);
         else Set("__name__", name);
+        Undo()?.BeginProgram(copy => copy.StartAt(module, name));
     }
 
     /// <summary>Selects the module again in a restored machine; see <see cref="StartAt"/>.</summary>
@@ -103,7 +104,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     private void BeginAgain(string function, byte[] data) =>
         machine.Begin(Values.FindVariable(function), ((TupleObject)Read(data).Ref!).Items);
 
-    /// <summary>Creates the log at the first call, because top-level code cannot be undone.</summary>
+    /// <summary>Creates the log when it is first needed.</summary>
     private UndoLog? Undo()
     {
         if (_undo is not null || IsCopy) return _undo;
@@ -318,7 +319,22 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     }
 
     /// <summary>Makes an undo return to the <see cref="LoopRequest.Checkpoint"/> that the machine waits at, and drop the call there.</summary>
-    public void Checkpoint() => _undo?.BeginCall();
+    public void Checkpoint()
+    {
+        if (_undo is { CanUndo: true }) _undo.BeginCall();
+    }
+
+    /// <summary>Whether <see cref="Park"/> has dropped the program's objects, and nothing has needed them since.</summary>
+    public bool IsParked => machine.IsParked;
+
+    /// <summary>
+    /// Drops the objects of a program that is between calls and whose loop has nothing to do, if its whole run can be replayed.
+    /// Whatever next needs them replays it.
+    /// </summary>
+    public void Park()
+    {
+        if (_undo is { IsComplete: true } && Loop.IsEmpty) machine.Park(() => _undo.RebuildCurrent(CallsOfCopy).Values!);
+    }
 
     /// <inheritdoc cref="ProgramLoop.DropAll"/>
     public void DropTasks()
@@ -379,7 +395,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     /// <remarks>So is a step of the event loop, and a plain call that was running the loop, which would otherwise be left inconsistent.</remarks>
     public LimitException Abort(Fault fault)
     {
-        WasUndone = (fault == Fault.HeapLimit || Step != LoopStep.None || Loop.IsExecuting) && _undo is { HasSnapshot: true };
+        WasUndone = (fault == Fault.HeapLimit || Step != LoopStep.None || Loop.IsExecuting) && _undo is { CanUndo: true };
         Abandon();
         if (WasUndone) RollBack();
         return LimitFor(fault);
@@ -388,7 +404,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     /// <summary>Restores the program as it was before its latest call. Top-level code cannot be undone.</summary>
     public void RollBack()
     {
-        if (_undo is not { HasSnapshot: true }) return;
+        if (_undo is not { CanUndo: true }) return;
         long discarded = Values.Meter.Used;
         Values.Discard();
         LargeGarbage.Expect(discarded);

@@ -50,7 +50,10 @@ internal sealed class ProgramLoop
     }
 
     /// <summary>Whether the program has a loop that its host runs.</summary>
-    public bool Exists => Instance is not null;
+    public bool Exists => _machine.IsParked || Instance is not null;
+
+    /// <summary>Whether the loop exists and has no task, callback or timer. It stays so while the program is parked.</summary>
+    public bool IsEmpty => Exists && TaskCount == 0 && !HasReady && Timers is not { Count: > 0 };
 
     /// <summary>Whether <see cref="LoopStep.Run"/> has something to do.</summary>
     public bool HasReady => Ready is { Count: > 0 };
@@ -104,11 +107,11 @@ internal sealed class ProgramLoop
 
     private ValueMachine Values => _machine.Values!;
 
-    private DequeObject? Ready => Instance?.GetAttribute("_ready").Ref as DequeObject;
+    private DequeObject? Ready => PendingWork("_ready") as DequeObject;
 
-    private DictObject? Tasks => Instance?.GetAttribute("_tasks").Ref as DictObject;
+    private DictObject? Tasks => PendingWork("_tasks") as DictObject;
 
-    private ListObject? Timers => Instance?.GetAttribute("_timers").Ref as ListObject;
+    private ListObject? Timers => PendingWork("_timers") as ListObject;
 
     /// <summary>Starts a step. Run the machine afterwards.</summary>
     public void Begin(LoopStep step, long argument)
@@ -177,6 +180,9 @@ internal sealed class ProgramLoop
     {
         if (owner.GetAttribute(name).IsBound) owner.SetAttribute(Meter.Unlimited(), name, value);
     }
+
+    /// <summary>A parked program has none, and asking must not rebuild it.</summary>
+    private object? PendingWork(string attribute) => _machine.IsParked ? null : Instance?.GetAttribute(attribute).Ref;
 
     private void Call(string function, params ReadOnlySpan<Value> arguments)
     {

@@ -5,7 +5,8 @@ namespace Iridium.Palladium.Exchange;
 
 /// <summary>
 /// Restores a program to its state before the latest call. A snapshot before every call would cost time proportional to
-/// the program's size, so the log keeps an occasional snapshot and replays the inputs since then.
+/// the program's size, so the log keeps an occasional snapshot and replays the inputs since then. The log of a new
+/// program needs no snapshot, because it can replay the top-level code too.
 /// </summary>
 /// <param name="machine">Runs the program.</param>
 /// <param name="callFuel">The fuel of one call. Undoing a call replays no more than that.</param>
@@ -35,7 +36,10 @@ internal sealed class UndoLog(Machine machine, long callFuel)
     private readonly List<byte> _arguments = [];
 
     private ArgumentTape? _tape;
+
+    /// <summary>Null while the steps begin with the program's start.</summary>
     private byte[]? _snapshot;
+
     private int _stepsBeforeCall;
     private long _fuelEnd;
     private long _bytesLeft = -1;
@@ -43,9 +47,21 @@ internal sealed class UndoLog(Machine machine, long callFuel)
     /// <summary>Whether steps are still being recorded. If not, the next call starts with a snapshot.</summary>
     public bool IsOpen => _bytesLeft >= 0;
 
-    public bool HasSnapshot => _snapshot is not null;
+    /// <summary>Whether a call has begun. Top-level code cannot be undone.</summary>
+    public bool CanUndo { get; private set; }
+
+    /// <summary>Whether the log has every input since the program's start.</summary>
+    public bool IsComplete => IsOpen && _snapshot is null;
 
     public int SnapshotBytes => _snapshot?.Length ?? 0;
+
+    /// <summary>Starts recording for a machine that has not run yet.</summary>
+    /// <param name="start">Prepares a new machine in the same way.</param>
+    public void BeginProgram(Action<ProgramCalls> start)
+    {
+        Open();
+        Add(start);
+    }
 
     /// <summary>Marks the point that <see cref="BeforeCall"/> returns to.</summary>
     public void BeginCall()
@@ -53,10 +69,9 @@ internal sealed class UndoLog(Machine machine, long callFuel)
         if (!IsOpen || machine.FuelUsed > _fuelEnd)
         {
             Reset(Snapshot.Take(machine));
-            _bytesLeft = _snapshot!.Length + (_tape is null ? SpareBytes : SpareBytesWithTape);
-            _fuelEnd = machine.FuelUsed + Math.Min(FuelPerByte * _bytesLeft, Math.Min(callFuel / 2, MaxFuel));
+            Open();
         }
-        _stepsBeforeCall = _steps.Count;
+        (_stepsBeforeCall, CanUndo) = (_steps.Count, true);
     }
 
     /// <summary>Records an input to a paused machine.</summary>
@@ -96,7 +111,7 @@ internal sealed class UndoLog(Machine machine, long callFuel)
         _steps.Clear();
         _arguments.Clear();
         _tape?.Clear();
-        (_snapshot, _stepsBeforeCall) = (snapshot, 0);
+        (_snapshot, _stepsBeforeCall, CanUndo) = (snapshot, 0, true);
         Close();
     }
 
@@ -104,20 +119,38 @@ internal sealed class UndoLog(Machine machine, long callFuel)
     /// <param name="callsOf">Creates the object through which steps are applied to a copy.</param>
     public byte[]? BeforeCall(Func<Machine, ProgramCalls> callsOf)
     {
-        if (_snapshot is not null && _stepsBeforeCall > 0) Reset(Snapshot.Take(Rebuild(callsOf)));
+        if (_stepsBeforeCall > 0) Reset(Snapshot.Take(Rebuild(callsOf)));
         return _snapshot;
     }
 
     /// <summary>Returns a new machine in the state before the latest call.</summary>
     /// <param name="callsOf">Creates the object through which steps are applied to that machine.</param>
-    public Machine Rebuild(Func<Machine, ProgramCalls> callsOf)
+    public Machine Rebuild(Func<Machine, ProgramCalls> callsOf) => Replay(_stepsBeforeCall, callsOf);
+
+    /// <summary>Returns a new machine in the current state. The log must be open.</summary>
+    /// <param name="callsOf">Creates the object through which steps are applied to that machine.</param>
+    /// <exception cref="InvalidDataException">The replay has taken another course.</exception>
+    public Machine RebuildCurrent(Func<Machine, ProgramCalls> callsOf)
     {
-        Machine copy = Restore(_snapshot!);
-        if (_stepsBeforeCall == 0) return copy;
+        Machine copy = Replay(_steps.Count, callsOf);
+        return copy.FuelUsed == machine.FuelUsed ? copy
+            : throw new InvalidDataException($"Rebuilding a parked program took {copy.FuelUsed:N0} fuel instead of {machine.FuelUsed:N0}.");
+    }
+
+    private void Open()
+    {
+        _bytesLeft = SnapshotBytes + (_tape is null ? SpareBytes : SpareBytesWithTape);
+        _fuelEnd = machine.FuelUsed + Math.Min(FuelPerByte * _bytesLeft, Math.Min(callFuel / 2, MaxFuel));
+    }
+
+    private Machine Replay(int steps, Func<Machine, ProgramCalls> callsOf)
+    {
+        Machine copy = _snapshot is null ? new Machine(machine.Image, machine.Limits) { Id = machine.Id } : Restore(_snapshot);
+        if (steps == 0) return copy;
         ProgramCalls calls = callsOf(copy);
         List<VmEffect> printed = [];
         ReadOnlyMemory<byte> arguments = _arguments.ToArray();
-        foreach ((object what, int bytes) in _steps.Take(_stepsBeforeCall))
+        foreach ((object what, int bytes) in _steps.Take(steps))
         {
             if (what is string function) calls.Begin(function, arguments[..bytes], isInternal: true);
             else ((Action<ProgramCalls>)what)(calls);
