@@ -85,6 +85,7 @@ internal sealed partial class Session
         ShellCommand.Programs => new ShellRequest.ListPrograms(),
         ShellCommand.Send => new ShellRequest.WriteLine(command["name"]!, command["line"] ?? ""),
         ShellCommand.Query => new ShellRequest.Query(command["program"]!, command["expression"]!),
+        ShellCommand.Result => new ShellRequest.GetResult(command["id"]!),
         ShellCommand.Cancel => new ShellRequest.Cancel(command["id"]!),
         ShellCommand.Attach => new ShellRequest.Attach(command["name"]!),
         ShellCommand.Move => new ShellRequest.Move(command["name"]!, command["alias"]!),

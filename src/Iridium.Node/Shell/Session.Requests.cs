@@ -60,7 +60,7 @@ internal sealed partial class Session
     {
         ShellRequest.OpenHistory or ShellRequest.HistoryCommand => HistoryTimeout,
         ShellRequest.Start or ShellRequest.Rollback or ShellRequest.Restore => _options.RequestTimeout > HistoryTimeout ? _options.RequestTimeout : HistoryTimeout,
-        ShellRequest.Upgrade => TimeSpan.FromDays(1),
+        ShellRequest.Upgrade or ShellRequest.GetResult => TimeSpan.FromDays(1),
         // The node gives up first, and knows the reason.
         ShellRequest.JoinCluster => _options.JoinTimeout + _options.RequestTimeout,
         _ => _options.RequestTimeout,

@@ -23,6 +23,7 @@ public enum ShellCommand
     Programs,
     Send,
     Query,
+    Result,
     Cancel,
     Attach,
     Detach,

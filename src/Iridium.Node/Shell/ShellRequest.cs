@@ -44,6 +44,8 @@ internal abstract record ShellRequest
 
     public sealed record Query(string Program, string Expression) : ShellRequest;
 
+    public sealed record GetResult(string CallId) : ShellRequest;
+
     public sealed record Cancel(string CallId) : ShellRequest;
 
     public sealed record Move(string Program, string Node) : ShellRequest;
@@ -109,7 +111,7 @@ internal abstract record ShellReply
         ImmutableArray<ProgramDescription> All, bool HasMore, ImmutableArray<string> UnresponsiveNodes, string? StoreError,
         DateTimeOffset Now) : ShellReply;
 
-    public sealed record Queried(string Json) : ShellReply;
+    public sealed record Returned(string Json) : ShellReply;
 
     /// <param name="WasPending"><see langword="false"/> if the call had already completed.</param>
     public sealed record Cancelled(bool WasPending) : ShellReply;

@@ -61,9 +61,9 @@ public sealed class CommandParserTests
     }
 
     [Theory]
-    [InlineData("!re", "0: !registers !reset !restore !resume")]
+    [InlineData("!re", "0: !registers !reset !restore !result !resume")]
     [InlineData("", "0: !attach !cancel !clear_program !clear_registers !cluster_members !debug !detach !drain !help "
-        + "!history !join_cluster !kill !load_file !move !program !promote !ps !query !quit !registers !reset !restore !resume !rollback !send !spawn !start "
+        + "!history !join_cluster !kill !load_file !move !program !promote !ps !query !quit !registers !reset !restore !result !resume !rollback !send !spawn !start "
         + "!start_cluster !state !symbols !trace !upgrade !versions")]
     [InlineData("load", "0:")]
     [InlineData("!help sy", "6: symbols")]

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Iridium.Actors;
 using Iridium.Node.Shell;
 
 namespace Iridium.Node.Tests.Shell;
@@ -90,7 +91,10 @@ public sealed class ReplActorTests
         at = await node.Screen.Shows("1 / 0", at);
         at = await node.Type("!ps", "alarm last failed in fail()", at);
         at = await node.Type("!query alarm [n * 111 for n in (1, 2)]", "[111,222]", at);
-        at = await node.Type($"!cancel {await node.Client.GetProgram("alarm").SendAsync("ping", [], new() { Delay = TimeSpan.FromDays(1) })}", "Cancelled the call.", at);
+        at = await node.Type($"!result {await node.Client.GetProgram("alarm").SendAsync("ping", [])}", "null", at);
+        CallId delayed = await node.Client.GetProgram("alarm").SendAsync("ping", [], new() { Delay = TimeSpan.FromDays(1) });
+        at = await node.Type($"!cancel {delayed}", "Cancelled the call.", at);
+        at = await node.Type($"!result {delayed}", "ping() was cancelled before it started", at);
         at = await node.Type("!cancel 7", "not a call id", at);
         await node.Type("!resume alarm", "not faulted", at);
     }

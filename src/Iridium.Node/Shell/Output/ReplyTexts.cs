@@ -34,7 +34,7 @@ internal static partial class ReplyTexts
         ShellReply.Upgraded { Summary: var summary } =>
             Plain(Invariant($"Upgraded {summary.Upgraded:N0} instances; {summary.Rejected:N0} rejected the version; {summary.Skipped:N0} were skipped.")),
         ShellReply.Programs programs => Programs(programs),
-        ShellReply.Queried queried => Plain(queried.Json),
+        ShellReply.Returned returned => Plain(returned.Json),
         ShellReply.Cancelled cancelled => Plain(cancelled.WasPending ? "Cancelled the call." : "The call had already completed; its result is unchanged."),
         ShellReply.Terminated terminated => Plain($"Killed {terminated.Id}."),
         ShellReply.Deleted { IsDeploymentKept: true } deleted => Plain($"Deleted {deleted.Id}. {Texts.DeploymentHasInstances(deleted.Id.Name)}"),

@@ -2,11 +2,10 @@
 # Exchange/ProgramLoop.cs and Exchange/WaitingTasks.cs read the attributes of the loop, its tasks and its handles by name.
 import _current
 from _collections import deque
+from _heapq import heapify, heappop, heappush
 from _iridium_tasks import CancelledError, LimitExceeded, checkpoint, describe, failed, is_hosted, limit, returned, take, wait
 from _types import GenericAlias
 
-from heapq import heapify, heappop, heappush
-import sys
 from time import monotonic, sleep as _sleep
 
 _MAX_UNRETRIEVED = 100                         # a long-running loop must not keep every failure
@@ -250,8 +249,7 @@ class EventLoop:
         self._closed = True
         for future in list(self._unretrieved):
             if isinstance(error := future._taken_error(), Exception):
-                print(f"{type(future).__name__} exception was never retrieved", f"future: {future!r}",
-                      f"{type(error).__name__}: {error}", sep="\n", file=sys.stderr)
+                _warn(f"{type(future).__name__} exception was never retrieved\nfuture: {future!r}\n{type(error).__name__}: {error}")
 
     def call_soon(self, callback, *args, context=None):
         handle = Handle(callback, args, 0, context)
@@ -371,7 +369,7 @@ class EventLoop:
             if self is program:
                 self._report(callback, error)
             else:
-                print(f"Exception in callback {callback!r}: {error!r}", file=sys.stderr)
+                _warn(f"Exception in callback {callback!r}: {error!r}")
 
     def _wait(self):
         """Blocks until the next timer or the result of a host call."""
@@ -446,6 +444,11 @@ program = EventLoop() if is_hosted() else None
 # The loop that is executing a callback, or is blocked in run_until_complete.
 _running = None
 _default = None
+
+
+def _warn(message):
+    from sys import stderr                     # not at the top, where every workflow would create the stream classes
+    print(message, file=stderr)
 
 
 def is_executing():

@@ -46,6 +46,8 @@ internal sealed class ClassFactory(ValueMachine machine)
         }
         meter.Take(600 + 8 * inherited);
         var members = new DictObject(meter);
+        // There is room for __doc__.
+        members.Reserve(meter, body.Count + 1);
         for (int index = 0; index < body.End; index++)
         {
             if (!body.IsAt(index) || body.KeyAt(index).String is not { } key || key == "__classcell__") continue;

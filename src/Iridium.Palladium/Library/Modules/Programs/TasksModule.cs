@@ -37,9 +37,13 @@ internal static class TasksModule
     });
 
     /// <summary>Completes a native call with a function of <see cref="StepsModule"/>.</summary>
-    public static Value InLoop(ref NativeCall call, string function, params ReadOnlySpan<Value> arguments) => call.Machine.HasModule(StepsModule)
-        ? call.Defer(Entry, [function, .. arguments])
-        : call.Raise(ErrorKind.RuntimeError, "an async host function or call() must be awaited in an `async def` function");
+    public static Value InLoop(ref NativeCall call, string function, params ReadOnlySpan<Value> arguments)
+    {
+        if (!call.Machine.HasModule(StepsModule))
+            return call.Raise(ErrorKind.RuntimeError, "an async host function or call() must be awaited in an `async def` function");
+        return call.Machine.ModuleOf(StepsModule) is { } steps && call.Machine.FindInModule(steps, function) is { IsBound: true } imported
+            ? call.Call(imported, arguments) : call.Defer(Entry, [function, .. arguments]);
+    }
 
     private static Value Ask(ref NativeCall call, string what, params ReadOnlySpan<Value> arguments) =>
         call.RequestFromHost(new TupleObject(Prefix + what, new TupleObject(arguments)));
