@@ -17,6 +17,8 @@ internal sealed class ProgramMachine
     /// <summary>The most fuel that rebuilding a parked program may take. A small workflow takes a fraction of it.</summary>
     private const long MaxParkedFuel = 100_000;
 
+    private const long MaxUnmeasuredWorkflow = 2 * MinMeasureInterval;
+
     private readonly RecordedLimits _limits;
     private readonly long _fuelOffset;
     private long _callBegan;
@@ -198,6 +200,8 @@ internal sealed class ProgramMachine
         if (Calls is null) return Machine.HeapBytes + (long)sizeof(int) * Machine.Stack.Length;
         if (Calls.IsParked) return 0;
         (long used, long charged) = (Machine.Values!.Meter.Used, Calls.ChargedBytes);
+        // Little of what a new workflow has allocated is garbage, and it may be parked in a moment.
+        if (_mayPark && charged < MaxUnmeasuredWorkflow && Calls.Loop.Exists) return used;
         // One instruction can replace garbage by as many live bytes, which only the total shows.
         long change = Math.Max(Math.Abs(used - _usedWhenMeasured), Math.Abs(charged - _chargedWhenMeasured));
         if (change >= Math.Max(_measureInterval, _liveBytes / 2))

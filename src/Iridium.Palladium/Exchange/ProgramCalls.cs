@@ -333,7 +333,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     /// </summary>
     public void Park()
     {
-        if (_undo is { IsComplete: true } && Loop.IsEmpty) machine.Park(() => _undo.RebuildCurrent(CallsOfCopy).Values!);
+        if (_undo is { IsComplete: true } && Loop.IsEmpty) _undo.Park(CallsOfCopy);
     }
 
     /// <inheritdoc cref="ProgramLoop.DropAll"/>

@@ -127,14 +127,13 @@ internal sealed class UndoLog(Machine machine, long callFuel)
     /// <param name="callsOf">Creates the object through which steps are applied to that machine.</param>
     public Machine Rebuild(Func<Machine, ProgramCalls> callsOf) => Replay(_stepsBeforeCall, callsOf);
 
-    /// <summary>Returns a new machine in the current state. The log must be open.</summary>
-    /// <param name="callsOf">Creates the object through which steps are applied to that machine.</param>
-    /// <exception cref="InvalidDataException">The replay has taken another course.</exception>
-    public Machine RebuildCurrent(Func<Machine, ProgramCalls> callsOf)
+    /// <summary>Drops the machine's values, which a replay of the steps so far rebuilds when they are next read. The log must be open.</summary>
+    /// <param name="callsOf">Creates the object through which steps are applied to the new values.</param>
+    public void Park(Func<Machine, ProgramCalls> callsOf)
     {
-        Machine copy = Replay(_steps.Count, callsOf);
-        return copy.FuelUsed == machine.FuelUsed ? copy
-            : throw new InvalidDataException($"Rebuilding a parked program took {copy.FuelUsed:N0} fuel instead of {machine.FuelUsed:N0}.");
+        (int steps, long fuel) = (_steps.Count, machine.FuelUsed);
+        machine.Park(() => Replay(steps, callsOf) is var copy && copy.FuelUsed == fuel ? copy.Values!
+            : throw new InvalidDataException($"Rebuilding a parked program took {copy.FuelUsed:N0} fuel instead of {fuel:N0}."));
     }
 
     private void Open()

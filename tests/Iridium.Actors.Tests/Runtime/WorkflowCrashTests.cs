@@ -83,6 +83,66 @@ public class WorkflowCrashTests
         def history(): return " ".join(log)
         """;
 
+    private const string Checkout = """
+        import asyncio, host, random, time
+        from iridium import call
+        seen = [host.charge("deposit"), random.random(), {object(), object()}]
+
+        async def _broken(): raise KeyError("crm")
+        async def pay():
+            asyncio.create_task(_broken())
+            seen.extend([await call(host.charge, "a"), time.time()])
+            await asyncio.sleep(1)
+            seen.append(await asyncio.gather(call(host.charge, "b"), call(host.charge, "c")))
+            print("paid")
+            return repr(seen)
+        async def is_same(text): return text == repr(seen)
+        async def spoil():
+            seen.clear()
+            while True: pass
+        def count(): return len(seen)
+        """;
+
+    [Fact]
+    public void A_completed_workflow_is_parked_once_and_continues_as_it_was()
+    {
+        var world = new CrashingWorld(0, CrashingWorld.Faults.None);
+        (SimulatedProgram order, SimulatedSender client) = (world.Add("order", Checkout), world.AddClient());
+        SimulatedSender.Exchange paid = client.Call("order", "pay");
+        world.Run();
+        ProgramRuntime runtime = order.Runtime!;
+
+        Assert.Equal((ProgramStatus.Waiting, true, null, 0), (runtime.Execution.Status, runtime.IsIdle, runtime.NextWakeUp, runtime.Tasks.Length));
+        Assert.True(runtime.Execution.Current!.Calls!.IsParked);
+        SimulatedSender.Exchange same = client.Call("order", "is_same", paid.ToString());
+        world.Run();
+        Assert.Equal(("True", false), (same.ToString(), runtime.Execution.Current.Calls.IsParked));
+    }
+
+    [Fact, Trait("Category", "Long")]
+    public void A_parked_workflow_agrees_with_its_journal() => CrashingWorld.CheckEveryStep(10, "Limit Fuel, 6, a b c deposit", world =>
+    {
+        (SimulatedProgram order, SimulatedSender client) = (world.Add("order", Checkout), world.AddClient());
+        order.ChangeLimits(limits => limits.CallFuel = 60_000);
+        client.Call("order", "pay");
+        world.Run();
+        (SimulatedSender.Exchange spoil, SimulatedSender.Exchange count) = (client.Call("order", "spoil"), client.Call("order", "count"));
+        world.Run();
+        return $"{spoil}, {count}, {string.Join(" ", order.Host.Charged.Split(' ').Order())}";
+    });
+
+    [Fact]
+    public void A_first_call_is_undone_to_the_end_of_the_top_level_code()
+    {
+        var world = new CrashingWorld(0, CrashingWorld.Faults.None);
+        (SimulatedProgram order, SimulatedSender client) = (world.Add("order", Checkout), world.AddClient());
+        order.ChangeLimits(limits => limits.CallFuel = 60_000);
+        (SimulatedSender.Exchange spoil, SimulatedSender.Exchange count) = (client.Call("order", "spoil"), client.Call("order", "count"));
+        world.Run();
+
+        Assert.Equal("Limit Fuel, 3, deposit", $"{spoil}, {count}, {order.Host.Charged}");
+    }
+
     [Fact, Trait("Category", "Long")]
     public void An_approval_and_a_fan_out_happen_once() => CrashingWorld.CheckEveryStep(20, "3 None 2 placed a b c d e", world =>
     {

@@ -25,6 +25,12 @@ internal sealed class WorkflowsBenchmark : IBenchmark
             total += 1
         """;
 
+    /// <summary>
+    /// By then .NET has optimized the hot code, which takes it many seconds of one core, and the node has reached its limit of active
+    /// programs, so that each new workflow also pays for a passivation.
+    /// </summary>
+    private const int WarmUpWorkflows = 12_000;
+
     public string Verb => "workflows";
 
     public string Summary => "asyncio workflows; beside Restate under scripts/restate: --filter gather, query, steps or waiting";
@@ -57,8 +63,8 @@ internal sealed class WorkflowsBenchmark : IBenchmark
         if (options.Wants("steps"))
         {
             using RestateService? restate = RestateService.TryStart();
-            Rate(iridium);
-            if (restate is not null) Rate(restate);
+            WarmUp(iridium);
+            if (restate is not null) WarmUp(restate);
             yield return Duel.Run("workflows of three steps", "1/s", options.Rounds, () => Rate(iridium), "3 x", restate is null ? [] : [("Restate", () => Rate(restate))]).Single();
         }
         if (options.Filter != "waiting") yield break;
@@ -71,11 +77,13 @@ internal sealed class WorkflowsBenchmark : IBenchmark
 
         double Ask(string what) => double.Parse(iridium.Post($"/workflow/{what}"));
 
-        double Rate(CounterService service)
+        void WarmUp(CounterService service)
         {
             service.IsWorkflow = true;
-            return service.Create(CounterService.Clients, int.MaxValue, TimeSpan.FromSeconds(3) * options.Scale).PerSecond;
+            service.Create(CounterService.Clients, options.Scaled(WarmUpWorkflows));
         }
+
+        double Rate(CounterService service) => service.Create(CounterService.Clients, int.MaxValue, TimeSpan.FromSeconds(3) * options.Scale).PerSecond;
     }
 
     private static async Task<double> MedianAsync(int count, Func<Task> request)

@@ -28,6 +28,9 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
 
     public Op* Start;
 
+    /// <summary>The number of instructions with which a class body binds a name. It is known once the code is decoded.</summary>
+    public int NameAssignments { get; private set; }
+
     /// <summary>The JIT-compiled code, once the function is hot.</summary>
     public CompiledBody? Compiled;
 
@@ -84,6 +87,7 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
             if (_isReady) return;
             var ops = new Span<Op>(Start, Code.Length);
             CodeDecoder.Decode(Program.BytesOf(Code), ops, FirstCache);
+            foreach (ref Op op in ops) NameAssignments += op.Plain == Opcode.Setname ? 1 : 0;
             _live = Liveness.Of(this);
             if (MakesGenerator && _live is not null) _kept = CountKept(_live);
             Specializer.Specialize(ops, Program.Constants, _live);

@@ -296,6 +296,6 @@ public sealed unsafe partial class ValueMachine
         // Registers are not counted with the heap, so they get half as much again.
         long max = Math.Min(MaxStack, Meter.Limit / 2 / Unsafe.SizeOf<Value>());
         if (top > max) throw new MemoryLimitException();
-        Array.Resize(ref Stack, (int)Math.Clamp(Math.Max(4 * InitialStack, 2L * (Stack.Length - Margin)), top, max) + Margin);
+        Array.Resize(ref Stack, (int)Math.Clamp(Math.Max(8 * InitialStack, 2L * (Stack.Length - Margin)), top, max) + Margin);
     }
 }

@@ -63,6 +63,7 @@ public sealed unsafe partial class ValueMachine
         switch (op->Plain)
         {
             case Opcode.Setname when names.Class.IsBuiltIn:
+                if (names.End == 0) names.Reserve(Meter, Function.NameAssignments);
                 names.Set(Meter, name, Register(op->A));
                 return true;
             case Opcode.Setname:

@@ -295,6 +295,13 @@ internal sealed class ClassObject : HeapObject
         return default;
     }
 
+    private bool IsInAnyUserClass(string name)
+    {
+        foreach (ClassObject @class in Mro)
+            if (@class.Attributes?.Contains(name) == true) return true;
+        return false;
+    }
+
     private ClassTraits FindTraits()
     {
         Value hash = FindUserMember("__hash__");
@@ -304,7 +311,7 @@ internal sealed class ClassObject : HeapObject
         ClassTraits traits = ClassTraits.Known | (isUnhashable ? ClassTraits.Unhashable : 0);
         // A built-in base may lack __bool__ and __len__, so a mixin behind it can supply them.
         foreach ((string name, ClassTraits trait) in IsBuiltIn ? [] : TraitsByMember)
-            if (Array.Exists(Mro, one => one.Attributes?.Contains(name) == true) && (trait is ClassTraits.Truth or ClassTraits.Length or ClassTraits.DataDescriptor || FindUserMember(name).IsBound))
+            if (IsInAnyUserClass(name) && (trait is ClassTraits.Truth or ClassTraits.Length or ClassTraits.DataDescriptor || FindUserMember(name).IsBound))
                 traits |= trait;
         if (hash.Ref is FunctionObject { Code.QualifiedName: "Enum.__hash__" } function && function.Body.Program.Modules[function.Code.Module].IsLibrary)
             traits |= ClassTraits.HashByName;

@@ -17,6 +17,10 @@ internal sealed class Shape
     /// predecessor, so an object with a shape of its own keeps one shape alive, and not one for each attribute.
     /// </summary>
     private readonly string?[] _names = [];
+
+    /// <summary>Most shapes have one successor, and a dictionary would be several times their size.</summary>
+    private Shape? _firstNext;
+
     private Dictionary<string, Shape>? _next;
 
     public Shape(ClassObject @class, bool isOpen = false)
@@ -68,11 +72,12 @@ internal sealed class Shape
     /// <summary>Returns the shape that results from adding an attribute.</summary>
     public Shape With(string name, Meter meter)
     {
+        if (_firstNext is { } first && first._names[Count] == name) return first;
         if (_next is not null && _next.TryGetValue(name, out Shape? known)) return known;
         var next = new Shape(this, name);
         if (Class.EmptyShape.SharedCount == MaxShared || meter.SharedShapes >= MaxSharedInProgram) return next;
         Class.EmptyShape.SharedCount++;
         meter.SharedShapes++;
-        return (_next ??= [])[name] = next;
+        return _firstNext is null ? _firstNext = next : (_next ??= [])[name] = next;
     }
 }
