@@ -109,7 +109,8 @@ public class WorkflowCrashTests
         var world = new CrashingWorld(0, CrashingWorld.Faults.None);
         (SimulatedProgram order, SimulatedSender client) = (world.Add("order", Checkout), world.AddClient());
         SimulatedSender.Exchange paid = client.Call("order", "pay");
-        world.Run();
+        // Running to the end would take a snapshot, which rebuilds the program.
+        world.Run(until: () => paid.Response is not null);
         ProgramRuntime runtime = order.Runtime!;
 
         Assert.Equal((ProgramStatus.Waiting, true, null, 0), (runtime.Execution.Status, runtime.IsIdle, runtime.NextWakeUp, runtime.Tasks.Length));
