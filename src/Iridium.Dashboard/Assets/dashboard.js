@@ -16,7 +16,7 @@
     for (const time of page.querySelectorAll('time')) {
       const date = new Date(time.dateTime), seconds = (date - Date.now()) / 1000;
       const [unit, size] = [['day', 86400], ['hour', 3600], ['minute', 60], ['second', 1]].find(([, size]) => Math.abs(seconds) >= size) ?? [];
-      time.textContent = unit ? words.format(Math.trunc(seconds / size), unit) : 'now';
+      time.textContent = unit ? words.format((seconds > 0 ? Math.round : Math.trunc)(seconds / size), unit) : 'now';
       time.title = date.toLocaleString();
     }
   }
@@ -79,7 +79,10 @@
 
   function revealLine() {
     const line = document.querySelector('.debugger .current, .line.removed, .line.added'), box = line?.parentElement;
-    if (line && (line.offsetTop < box.scrollTop + 40 || line.offsetTop > box.scrollTop + box.clientHeight - 60)) box.scrollTop = line.offsetTop - box.clientHeight / 2;
+    if (line && (line.offsetTop < box.scrollTop + 40 || line.offsetTop > box.scrollTop + box.clientHeight - 60)) {
+      // Scroll by whole lines, so that the first one is not cut in half.
+      box.scrollTop = line.offsetTop - line.offsetHeight * Math.floor(box.clientHeight / 2 / line.offsetHeight);
+    }
   }
 
   async function loadChildren(details) {
@@ -135,7 +138,7 @@
     const check = async () => {
       const text = area.value, { page } = await post(area.form.dataset.check, area.form);
       if (!page || text !== area.value) return;
-      for (const { dataset } of page.querySelectorAll('.bad[data-problem]')) area.previousElementSibling.children[dataset.problem - 1]?.classList.add('wrong');
+      for (const { dataset, classList } of page.querySelectorAll('[data-problem]')) area.previousElementSibling.children[dataset.problem - 1]?.classList.add(classList.contains('bad') ? 'wrong' : 'doubtful');
       document.getElementById('problems').replaceChildren(...page.body.childNodes);
     };
     const checkSoon = debounce(check, 300);

@@ -60,19 +60,20 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
         var variables = new VariablesView(visit, program, history.Position);
         return H($"""
             <div class="title"><h1><a class="muted" href="{visit.Link("program", program.Id)}">{program.Id.Name}</a> <span class="muted">/</span> Debugger</h1>
-              <span class="muted">A copy on version {history.Version}. The program itself is not affected.</span>
+              <span class="muted">A copy on version {history.Version}.<span class="wide"> The program itself is not affected.</span></span>
               <div class="row end grow">{When(visit.Can(IridiumRoles.Deploy) && program.Deployment.Length > 0,
                 $"""<a class="button" href="{visit.Link("editor", ("name", program.Deployment), ("file", frame?.File), ("line", frame?.Line))}">Edit the code</a>""")}</div></div>
             <div class="card toolbar"><div class="row" role="group" aria-label="Steps">{Each(Commands, command => H($"""
                 <a class="button" data-soft data-command="{command.Command}" data-key="{command.Key}" aria-keyshortcuts="{command.Key}" href="{Link(_breakpoints, ("do", command.Command))}"
-                  title="{command.Title} ({command.Key.Replace("Arrow", "")})" aria-label="{command.Title}">{Icon(command.Icon)}<span class="wide">{command.Title}</span></a>
+                  title="{command.Title} ({command.Key.Replace("Arrow", "")})" aria-label="{command.Title}">{Icon(command.Icon)}<span>{command.Title}</span></a>
                 """))}</div>
               <input class="grow" type="range" min="{history.Start}" max="{history.End}" value="{history.Position}" aria-label="Position in the history"
                 data-seek="{visit.Link("debug", program.Id, [("do", "seek"), .. BreakpointsOf(visit)])}"></div>
             <div id="notice" aria-live="polite">{(notice.IsEmpty ? Hint : notice)}</div>
             <div class="columns debugger" data-place="{place}">
               <div>{(frame is null ? Card("Source", NoLine()) : Card($"{frame.File}:{frame.Line}", Source(frame)))}
-                {(history.Output.Length == 0 ? None : Card("Output so far", H($"""<div class="output" tabindex="0"><pre>{history.Output[^Math.Min(history.Output.Length, 4000)..]}</pre></div>""")))}</div>
+                <div class="late">{(history.Output.Length == 0 ? None
+                  : Card("Output so far", H($"""<div class="output" tabindex="0"><pre>{history.Output[^Math.Min(history.Output.Length, 4000)..]}</pre></div>""")))}</div></div>
               <div><div id="locals">{(frame is not { IsTopLevel: false } ? None
                   : Card("Local variables", (variables with { Frame = selected }).Render(history.GetVariables(frame: selected), "No local variable has a value yet.")))}</div>
                 <div id="globals">{Card("Program variables", variables.Render(history.GetVariables(), "No variable has a value yet."))}</div>
@@ -161,7 +162,7 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
         return H($"""
             <ol class="list" id="calls">{Each(later.Concat(earlier), entry => H($"""
               <li aria-current="{ReferenceEquals(entry, current)}"><a data-soft href="{visit.Link("debug", program.Id, [("do", "entry"), ("at", entry.Start), ("end", entry.End), .. BreakpointsOf(visit)])}">
-                <code class="grow clip {(entry.Failure is null ? "" : "error")}">{ProgramPage.CallText(entry)}</code>{Time(entry.Time)}</a></li>
+                <code class="grow clip {(entry.Failure is null ? "" : "error")}">{ProgramPage.CallText(entry)}</code>{Time(entry)}</a></li>
               """))}</ol>
             """);
     }

@@ -37,7 +37,7 @@ internal static class DeploymentsPage
         Html rejections = Each(status.Rejections, one => H(
             $"""<li><span class="grow"><a href="{visit.Link("program", ("name", one.Program))}">{one.Program}</a><pre class="error">{one.Reason}</pre></span></li>"""));
         return Layout.Render(visit, current.Name, "deployments", H($"""
-            <div class="title"><h1><a class="muted" href="{visit.Link("deployments")}">Deployments</a> <span class="muted">/</span> {current.Name}</h1>
+            <div class="title"><h1><span class="muted wide"><a class="muted" href="{visit.Link("deployments")}">Deployments</a> / </span>{current.Name}</h1>
               {VersionBadge(current)}
               <div class="row end grow"><a class="button" href="{visit.Link("programs", ("deployment", current.Name))}">Instances</a>
                 {(visit.Can(IridiumRoles.Deploy) ? Buttons(visit, current, code) : None)}</div></div>
@@ -62,9 +62,6 @@ internal static class DeploymentsPage
         Deployment deployed = await visit.Client.GetDeploymentHandle(visit.Name).RollbackAsync(new DeployOptions { ExpectedVersion = visit.Count("version") }, visit.Cancellation);
         return Done(H($"Version {deployed.Version} has the source of version {deployed.RolledBackTo}."));
     }
-
-    private static Html VersionBadge(Deployment current) =>
-        current.Canary is { } canary ? Badge($"v{current.Version}, canary on {canary.Percent} %", "warn") : Badge($"v{current.Version}", "info");
 
     private static Html Buttons(Visit visit, Deployment current, PythonInterface code) => H($"""
         {(current.Canary is null ? None : Button(visit.Link("promote", ("name", current.Name)), "Promote", $"Give version {current.Version} to all keys?"))}

@@ -39,7 +39,7 @@ internal static class EditorPage
               <div>{Card("Deploy", H($"""
                 <div class="call">{When(name is null, $"""<label class="grow">Name <input name="deployment" required placeholder="counter" autocomplete="off"></label>""")}
                   <div class="reply" id="problems" aria-live="polite"></div>
-                  <button {When(!visit.Can(IridiumRoles.Deploy), $"disabled")}>Show the plan</button>
+                  <button id="show-plan" {When(!visit.Can(IridiumRoles.Deploy), $"disabled")}>Show the plan</button>
                   <div class="reply" id="plan" aria-live="polite"></div></div>
                 """))}
                 {(modules.Length < 2 ? None : Card("Files", H($"""<ul class="list">{Each(modules, one => H(

@@ -6,9 +6,9 @@ internal static class Layout
     private static readonly (string Page, string Title)[] Sections = [("", "Overview"), ("programs", "Programs"), ("deployments", "Deployments")];
 
     /// <param name="visit">Null if the request was not admitted.</param>
-    /// <param name="section">The page of the navigation that this one belongs to.</param>
+    /// <param name="section">The page of the navigation that this one belongs to; null for none.</param>
     /// <param name="isLive">Whether the script loads the page again every few seconds.</param>
-    public static Html Render(Visit? visit, string title, string section, Html content, bool isLive = false) => H($"""
+    public static Html Render(Visit? visit, string title, string? section, Html content, bool isLive = false) => H($"""
         <!doctype html>
         <html lang="en">
         <head>
@@ -32,10 +32,10 @@ internal static class Layout
         </html>
         """);
 
-    private static Html Navigation(Visit visit, string section) => H($"""
+    private static Html Navigation(Visit visit, string? section) => H($"""
         <nav aria-label="Sections">{Each(Sections, one => H($"""<a href="{visit.Link(one.Page)}" aria-current="{one.Page == section}">{one.Title}</a>"""))}</nav>
         {When(visit.IsReadOnly, $"""<span class="badge">Read-only</span>""")}
-        <form class="tenant" action="./"><label>Tenant <input name="tenant" value="{visit.Caller.Tenant}" list="tenants" {When(visit.Caller.BoundTenants.Length == 1, $"readonly")}></label></form>
+        <form class="tenant" action="./"><label><span>Tenant</span> <input name="tenant" value="{visit.Caller.Tenant}" list="tenants" {When(visit.Caller.BoundTenants.Length == 1, $"readonly")}></label></form>
         <datalist id="tenants">{Each(visit.Caller.BoundTenants, tenant => H($"""<option value="{tenant}"></option>"""))}</datalist>
         {When(TokenSignIn.IsSignedIn(visit.Context), $"""<form method="post" action="sign-in" data-reload><button title="{visit.Caller.Name}">Sign out</button></form>""")}
         """);

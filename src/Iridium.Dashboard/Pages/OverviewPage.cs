@@ -12,40 +12,58 @@ internal static class OverviewPage
 
     private const int ShownTenants = 12;
 
+    private const int ShownDeployments = 6;
+
     public static async Task<Html> RenderAsync(Visit visit)
     {
-        Task<IReadOnlyList<NodeActivity>> asking = visit.Client.GetActivityAsync(visit.Cancellation);
-        (Html nodeProblem, List<RecentFailure> stored, List<TenantDescription> tenants) = (None, [], []);
+        IReadOnlyList<NodeActivity> activity = await visit.Client.GetActivityAsync(visit.Cancellation);
+        RecentFailure[] failures = Latest(activity.SelectMany(node => node.Failures));
+        (Html storeProblem, Html deployments, List<TenantDescription> tenants, Dictionary<ProgramId, int?> laterVersions) = (None, None, [], []);
         try
         {
-            stored = await visit.Client.ListProgramsAsync(new ProgramQuery { HasFailure = true }, visit.Cancellation).Take(ReadFailures)
+            List<RecentFailure> stored = await visit.Client.ListProgramsAsync(new ProgramQuery { HasFailure = true }, visit.Cancellation).Take(ReadFailures)
                 .Where(program => program.LastFailure is not null).Select(program => new RecentFailure(program.Id, program.LastFailure!)).ToListAsync(visit.Cancellation);
+            failures = Latest(failures.Concat(stored));
+            foreach (RecentFailure one in failures) laterVersions[one.Program] = await FindLaterVersionAsync(visit, one.Program, one.Failure);
+            deployments = await DeploymentsAsync(visit);
             if (visit.SeesCluster) tenants = await visit.Tenants.ListAsync(visit.Cancellation).Take(ShownTenants).ToListAsync(visit.Cancellation);
         }
         catch (StoreUnavailableException outage)
         {
             // The nodes matter most during an outage.
-            nodeProblem = Problem(outage.Message);
+            storeProblem = Problem(outage.Message);
         }
-        IReadOnlyList<NodeActivity> activity = await asking;
-        IEnumerable<RecentFailure> failures = activity.SelectMany(node => node.Failures).Concat(stored)
-            .OrderByDescending(one => one.Failure.Time).DistinctBy(one => one.Program).Take(ShownFailures);
         return Layout.Render(visit, "Overview", "", H($"""
-            <h1>Overview</h1>{nodeProblem}
-            <div class="charts">{Charts(activity)}</div>
-            {Card("Recent failures", Table(Each(failures, one => FailureRow(visit, one)), H($"Nothing has failed. When a call raises an exception, it appears here and opens in the debugger."),
-                "Program and error", "~When", ""))}
+            <h1>Overview</h1>{storeProblem}
+            <div class="charts">{Charts(visit.Activity.Merge(visit.Caller.Tenant, activity, DateTimeOffset.UtcNow), failures)}</div>
+            <div class="panels">{Card("Recent failures", failures.Length == 0 ? Empty(H($"Nothing has failed. When a call raises an exception, it appears here and opens in the debugger."))
+                : H($"""<ul class="list" id="failures">{Each(failures, one => FailureRow(visit, one, laterVersions.GetValueOrDefault(one.Program)))}</ul>"""))}{deployments}</div>
             {(visit.SeesCluster ? Card("Nodes", await NodesAsync(visit, activity)) : None)}
             {(tenants.Exists(tenant => tenant.Name != ProgramId.DefaultTenant) ? Card("Tenants", Table(Each(tenants, TenantRow), None, "Tenant", "#Programs", "#Calls", "#~Stored")) : None)}
             """), isLive: true);
     }
 
-    private static Html FailureRow(Visit visit, RecentFailure recent) => H($"""
-        <tr><td class="grow"><a href="{visit.Link("program", recent.Program)}">{recent.Program.Name}</a>
-            {When(recent.Failure.Function.Length > 0, $"<code class=\"muted\">{recent.Failure.Function}()</code>")}<span class="error clip">{recent.Failure.Message}</span></td>
-          <td class="wide">{Time(recent.Failure.Time)}</td>
-          <td>{When(recent.Program.Node is null, $"""<a class="button small" href="{visit.Link("debug", recent.Program, ("do", "failure"))}">Debug</a>""")}</td></tr>
+    private static RecentFailure[] Latest(IEnumerable<RecentFailure> failures) =>
+        [.. failures.OrderByDescending(one => one.Failure.Time).DistinctBy(one => one.Program).Take(ShownFailures)];
+
+    private static Html FailureRow(Visit visit, RecentFailure recent, int? laterVersion) => H($"""
+        <li><span class="grow"><a href="{visit.Link("program", recent.Program)}">{recent.Program.Name}</a>
+            {When(recent.Failure.Function.Length > 0, $"<code class=\"muted\">{recent.Failure.Function}()</code>")}
+            {(laterVersion is null ? None : Badge($"Before v{laterVersion}", ""))}<span class="clip {(laterVersion is null ? "error" : "past")}">{recent.Failure.Message}</span></span>
+          <span class="wide">{Time(recent.Failure.Time)}</span>
+          {When(recent.Program.Node is null, $"""<a class="button small" href="{visit.Link("debug", recent.Program, ("do", "failure"))}">Debug</a>""")}</li>
         """);
+
+    private static async Task<Html> DeploymentsAsync(Visit visit)
+    {
+        List<Deployment> first = await visit.Client.ListDeploymentsAsync(visit.Cancellation).Take(ShownDeployments + 1).ToListAsync(visit.Cancellation);
+        Html rows = Each(first.Take(ShownDeployments), deployment => H($"""
+            <li><a href="{visit.Link("deployment", ("name", deployment.Name))}"><span class="grow clip">{deployment.Name}</span>{VersionBadge(deployment)}{Time(deployment.DeployedAt)}</a></li>
+            """));
+        return Card("Deployments", rows.IsEmpty ? Empty(H($"Nothing is deployed yet. Start with <code>iridium deploy cart.py</code>.")) : H($"""<ul class="list">{rows}</ul>"""),
+            first.Count > ShownDeployments ? H($"""<a class="button small" href="{visit.Link("deployments")}">Show all</a>""")
+                : When(visit.Can(IridiumRoles.Deploy), $"""<a class="button small" href="{visit.Link("editor")}">New</a>"""));
+    }
 
     private static Html TenantRow(TenantDescription tenant) => H($"""
         <tr><td class="grow"><a href="./?tenant={Uri.EscapeDataString(tenant.Name)}">{tenant.Name}</a> {(tenant.IsSuspended ? Badge("Suspended", "warn") : None)}</td>
@@ -71,9 +89,9 @@ internal static class OverviewPage
         }), None, "Node", "Status", "~Address", "#Active", "#Memory");
     }
 
-    private static Html Charts(IReadOnlyList<NodeActivity> activity)
+    private static Html Charts(ActivityInterval[] activity, RecentFailure[] listed)
     {
-        ILookup<long, ActivityInterval> recorded = activity.SelectMany(node => node.Intervals).ToLookup(one => one.Start.UtcTicks / ActivityInterval.Length.Ticks);
+        ILookup<long, ActivityInterval> recorded = activity.ToLookup(one => one.Start.UtcTicks / ActivityInterval.Length.Ticks);
         (long now, int count) = (DateTimeOffset.UtcNow.UtcTicks / ActivityInterval.Length.Ticks, (int)(ActivityInterval.Retention / ActivityInterval.Length) - 1);
         // The current interval is incomplete, and would look like a drop.
         IEnumerable<ActivityInterval>[] intervals = [.. Enumerable.Range(0, count).Select(index => recorded[now - count + index])];
@@ -81,12 +99,14 @@ internal static class OverviewPage
         double[] failures = [.. intervals.Select(parts => (double)parts.Sum(part => part.Failures))];
         // The totals include it, so that they agree with the list of recent failures.
         ActivityInterval[] all = [.. intervals.SelectMany(parts => parts), .. recorded[now]];
+        // The store still lists the failures that a stopped node had counted.
+        long failed = Math.Max(all.Sum(part => part.Failures), listed.Count(one => one.Failure.Time.UtcTicks / ActivityInterval.Length.Ticks >= now - count));
         return H($"""
-            {Chart("Calls per second", Format($"{rates[^1]:#,0.#}"), Format($"{all.Sum(part => part.Calls):N0} in 5 minutes"), rates, "", "")}
+            {Chart("Calls per second", Format($"{rates[^1]:#,0.#}"), all.Sum(part => part.Calls) is > 0 and var calls ? Format($"{calls:N0} in 5 minutes") : "no calls", rates, "", "")}
             {Chart("Latency, 95th percentile", Percentile(all, 0.95) is > 0 and var slow ? Format($"{slow:#,0.#} ms") : "–",
                 Percentile(all, 0.5) is > 0 and var median ? Format($"median {median:#,0.#} ms") : "no calls",
                 [.. intervals.Select(parts => Percentile(parts, 0.95))], " ms", "second")}
-            {Chart("Failures", Format($"{all.Sum(part => part.Failures):N0}"), "in 5 minutes", failures, "", "failing")}
+            {Chart("Failures", Format($"{failed:N0}"), "in 5 minutes", failures, "", "failing")}
             """);
     }
 

@@ -44,7 +44,18 @@ internal static class Parts
 
     /// <summary>The script rewrites the text as a distance from now.</summary>
     public static Html Time(DateTimeOffset? time) =>
-        time is { } known ? H($"""<time datetime="{known.UtcDateTime:O}">{known.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC</time>""") : H($"–");
+        time is { } known ? H($"""<time datetime="{known.UtcDateTime:O}">{known.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC</time>""") : H($"<span class=\"muted\">–</span>");
+
+    /// <summary>A timeline is ordered by the ends of its entries, so the times of their starts would look unsorted.</summary>
+    public static Html Time(TimelineEntry entry) => Time(entry.Time + entry.Duration.GetValueOrDefault());
+
+    public static Html VersionBadge(Deployment current) =>
+        current.Canary is { } canary ? Badge($"v{current.Version}, canary on {canary.Percent} %", "warn") : Badge($"v{current.Version}", "info");
+
+    /// <summary>Returns the version that has been deployed to all keys since a program failed, and may have fixed the cause; null if there is none.</summary>
+    public static async Task<int?> FindLaterVersionAsync(Visit visit, ProgramId program, ProgramFailure failure) =>
+        program.Node is null && await visit.Client.GetDeploymentAsync(program.Deployment, visit.Cancellation) is { Canary: null, Version: > 1 } current
+            && current.DeployedAt > failure.Time ? current.Version : null;
 
     public static string Duration(TimeSpan time) => time switch
     {

@@ -37,7 +37,10 @@ internal static class PlanView
     }, H($"<pre>{item.Text}</pre>"));
 
     private static Html Difference(Visit visit, ReplayDifference difference, int count) => Row(Badge(count == 1 ? "Differs" : $"{count} differ", "warn"),
-        H($"{LinkTo(visit, difference.Program)} <code>{difference.Call}</code><pre>{difference.Description}</pre>"));
+        H($"{LinkTo(visit, difference.Program)} <code>{difference.Call}</code><pre>{Each(difference.Description.Split(" -> ", 2).Index(), Outcome)}</pre>"));
+
+    /// <summary>The new outcome gets a line of its own, because the old one can be a long error message.</summary>
+    private static Html Outcome((int Index, string Text) part) => part.Index == 0 ? H($"{part.Text}") : H($"\n<strong>→ {part.Text}</strong>");
 
     private static Html Row(Html badge, Html content) => H($"""<li>{badge}<div class="grow">{content}</div></li>""");
 

@@ -18,10 +18,11 @@ internal static class ProgramPage
     {
         ProgramDescription program = await visit.Program.DescribeAsync(visit.Cancellation);
         int skip = visit.Count("skip") ?? 0;
-        (State state, Html problem) = (new State(new VariablePage([], 0), [], [], []), None);
+        (State state, Html problem, int? laterVersion) = (new State(new VariablePage([], 0), [], [], []), None, null);
         try
         {
             state = await ReadAsync(visit, program, skip) ?? state;
+            if (program.LastFailure is not null) laterVersion = await FindLaterVersionAsync(visit, program.Id, program.LastFailure);
         }
         catch (IridiumException unreadable)
         {
@@ -30,7 +31,7 @@ internal static class ProgramPage
         }
         Html waiting = H($"{Each(state.Frames.Take(program.HasEnded ? 0 : 1), WaitingRow)}{Each(program.Tasks, TaskRow)}{Each(state.Timers.Take(10), timer => TimerRow(program, timer))}");
         return Layout.Render(visit, program.Id.Name, "programs", H($"""
-            <div class="title"><h1><a class="muted" href="{visit.Link("programs")}">Programs</a> <span class="muted">/</span> {program.Id.Name}</h1>{Status(program.Status)}
+            <div class="title"><h1><span class="muted wide"><a class="muted" href="{visit.Link("programs")}">Programs</a> / </span>{program.Id.Name}</h1>{Status(program.Status)}
               <div class="row end grow">{await ProgramActions.ButtonsAsync(visit, program)}</div></div>
             <div id="result" data-keep aria-live="polite"></div>
             <dl class="card facts">
@@ -40,15 +41,15 @@ internal static class ProgramPage
               {Fact("Calls", H($"{program.Calls:N0}"))}{Fact("Fuel", H($"{program.Fuel:N0}"))}{Fact("Created", Time(program.CreatedAt))}
               {(program.Detail is null ? None : Fact("Now", program.Detail))}
             </dl>
-            <div>{problem}{(program.LastFailure is { } failure ? FailureNotice(visit, program, failure) : None)}
+            <div>{problem}{(program.LastFailure is { } failure ? FailureNotice(visit, program, failure, isOld: laterVersion == program.Version) : None)}
               {When(program.Rejection is not null, $"""
                 <div class="notice warn"><strong>It rejected version {program.Rejection!.Version}, and stays on version {program.Version}.</strong><pre>{program.Rejection.Reason}</pre></div>
                 """)}</div>
             <div class="columns">
               <div>{Card("Timeline", Timeline(visit, program, state.Timeline, skip))}{await OutputAsync(visit, program)}
-                <div>{ProgramActions.RestoreForm(visit, program, state.Timeline)}</div></div>
-              <div>{Card("Variables", new VariablesView(visit, program).Render(state.Variables, "There are no variables to show."))}
-                <div>{(waiting.IsEmpty ? None : Card("Waiting for", H($"""<ul class="list">{waiting}</ul>""")))}</div>
+                <div class="late">{ProgramActions.RestoreForm(visit, program, state.Timeline)}</div></div>
+              <div><div class="early">{Card("Variables", new VariablesView(visit, program).Render(state.Variables, "There are no variables to show."))}</div>
+                <div class="early">{(waiting.IsEmpty ? None : Card("Waiting for", H($"""<ul class="list">{waiting}</ul>""")))}</div>
                 <div>{await ProgramActions.FormsAsync(visit, program)}</div>{ProgramActions.QueryForm(visit, program)}</div>
             </div>
             """), isLive: true);
@@ -69,9 +70,9 @@ internal static class ProgramPage
         return new State(variables, program.NextWakeUp is null ? [] : (await visit.Program.InspectAsync(0, visit.Cancellation)).Timers, [], []);
     }
 
-    private static Html FailureNotice(Visit visit, ProgramDescription program, ProgramFailure failure) => H($"""
-        <div class="notice bad"><div class="row"><span class="grow"><strong>{failure.Message}</strong>
-          <span class="muted">{When(failure.Function.Length > 0, $"in {failure.Function}(), ")}{Time(failure.Time)}</span></span>
+    private static Html FailureNotice(Visit visit, ProgramDescription program, ProgramFailure failure, bool isOld) => H($"""
+        <div class="notice {(isOld ? "" : "bad")}"><div class="row"><span class="grow"><strong>{failure.Message}</strong>
+          <span class="muted">{When(failure.Function.Length > 0, $"in {failure.Function}(), ")}{Time(failure.Time)}{When(isOld, $", before version {program.Version}")}</span></span>
           {When(program.IsDurable, $"""<a class="button" href="{visit.Link("debug", program.Id, ("do", "failure"))}">Debug this failure</a>""")}</div>
           {When(failure.Traceback.Length > 0, $"<details><summary>Traceback</summary><pre>{failure.Traceback}</pre></details>")}</div>
         """);
@@ -102,7 +103,7 @@ internal static class ProgramPage
     public static string CallText(TimelineEntry entry) =>
         entry.Kind is TimelineEntryKind.Call or TimelineEntryKind.Timer or TimelineEntryKind.HostCall ? $"{entry.Name}({entry.Arguments})" : entry.Name;
 
-    /// <summary>An identity that is bound to a tenant learns nothing about the cluster's nodes.</summary>
+    /// <summary>An identity that is bound to a tenant is shown nothing about the cluster's nodes.</summary>
     private static string MoveText(Visit visit, TimelineEntry move) =>
         (visit.SeesCluster ? move.Node : "another node") is var node && move.Name == "recovered" ? $"recovered on {node} after a node failure" : $"moved to {node}";
 
@@ -115,7 +116,7 @@ internal static class ProgramPage
         return H($"""
             <li class="is-{kind.ToLowerInvariant()} {(entry.Failure is null ? "" : "failed")}"><a href="{visit.Link("debug", program, ("do", "entry"), ("at", entry.Start), ("end", entry.End))}" title="Open in the debugger">
               <span class="kind">{kind}</span><span class="grow"><code class="clip">{(entry.Kind == TimelineEntryKind.Move ? MoveText(visit, entry) : CallText(entry))}</code>{outcome}</span>
-              <span class="muted num wide">{(entry.Duration is { } duration ? Duration(duration) : "")}</span>{Time(entry.Time)}</a></li>
+              <span class="muted num wide">{(entry.Duration is { } duration ? Duration(duration) : "")}</span>{Time(entry)}</a></li>
             """);
     }
 

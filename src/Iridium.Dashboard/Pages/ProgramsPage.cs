@@ -54,6 +54,6 @@ internal static class ProgramsPage
             {When(program.LastFailure is not null, $"""<span class="error clip narrow">{program.LastFailure!.Type}</span>""")}</td><td>{Status(program.Status)}</td>
           <td class="wide">{(program.Version > 0 ? $"v{program.Version}" : "–")}</td><td class="wide">{(visit.SeesCluster ? program.Node : null) ?? "–"}</td>
           <td class="num">{program.Calls:N0}</td><td class="wide">{Time(program.NextWakeUp)}</td>
-          <td class="wide grow"><span class="error clip">{program.LastFailure?.Message}</span></td></tr>
+          <td class="wide grow">{When(program.LastFailure is not null, $"""{Time(program.LastFailure!.Time)} <span class="error">{program.LastFailure.Message}</span>""")}</td></tr>
         """)), empty, "Name", "Status", "~Version", "~Node", "#Calls", "~Next timer", "~Last failure");
 }

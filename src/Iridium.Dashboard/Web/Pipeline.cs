@@ -20,6 +20,7 @@ internal sealed class Pipeline(IServiceProvider services, IridiumDashboardOption
     private readonly IridiumAccess _access = new(services);
     private readonly IridiumApiOptions _limits = services.GetRequiredService<IOptions<IridiumApiOptions>>().Value;
     private readonly HistoryCache _histories = new();
+    private readonly ActivityCache _activity = new();
     private readonly PartitionedRateLimiter<string> _limiter = PartitionedRateLimiter.Create<string, string>(tenant => RateLimitPartition.GetConcurrencyLimiter(
         tenant, _ => new ConcurrencyLimiterOptions { PermitLimit = MaxRequestsPerTenant, QueueLimit = MaxQueuedPerTenant }));
 
@@ -47,7 +48,7 @@ internal sealed class Pipeline(IServiceProvider services, IridiumDashboardOption
             if (options.AllowsTokenSignIn) await TokenSignIn.ApplyAsync(context);
             string? tenant = request.Query["tenant"].FirstOrDefault() is { Length: > 0 } named ? named : null;
             IridiumCaller caller = await _access.AdmitAsync(context, route.Role, tenant, route.IsClusterWide);
-            visit = new Visit(context, caller, options, _histories, deadline.Token);
+            visit = new Visit(context, caller, options, _histories, _activity, deadline.Token);
             lease = await _limiter.AcquireAsync(caller.Tenant, 1, deadline.Token);
             if (!lease.IsAcquired) throw new BadHttpRequestException("Too many pages of this tenant are loading. Try again.", StatusCodes.Status429TooManyRequests);
             if (isPost) await ReadFormAsync(context, route, deadline.Token);
@@ -59,7 +60,10 @@ internal sealed class Pipeline(IServiceProvider services, IridiumDashboardOption
             Html problem = ProblemOf(failure);
             body = isPost || route.Path == "variables" ? problem
                 : status == StatusCodes.Status401Unauthorized && options.AllowsTokenSignIn ? TokenSignIn.Render(context)
-                : Layout.Render(visit, "Error", "", H($"""<h1>This page cannot be shown</h1>{problem}<p><a href="./">Go to the overview</a></p>"""), isLive: status >= 500);
+                : Layout.Render(visit, "Error", null, H($"""
+                    <div class="card centered"><h1>{(status == StatusCodes.Status404NotFound ? "Not found" : "This page cannot be shown")}</h1>{problem}
+                      <a class="button" href="{visit?.Link("") ?? "./"}">Go to the overview</a></div>
+                    """), isLive: status >= 500);
         }
         if (visit is not null && route.IsAudited) _access.LogChange(context, visit.Caller, visit.AuditDetail);
         using var writing = new CancellationTokenSource(_limits.RequestTimeout);

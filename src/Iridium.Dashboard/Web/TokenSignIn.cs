@@ -46,7 +46,7 @@ internal static class TokenSignIn
     }
 
     public static Html Render(HttpContext context) => Layout.Render(null, "Sign in", "", H($"""
-        <form class="card sign-in" method="post" action="sign-in" data-reload>
+        <form class="card centered" method="post" action="sign-in" data-reload>
           <h1>Sign in</h1>
           <p class="muted">Paste a token with the role <code>read</code>. An administrator creates one with <code>iridium token create</code>.</p>
           {(IsSignedIn(context) ? Parts.Problem("The token is invalid, revoked or expired.") : None)}

@@ -11,7 +11,7 @@ internal sealed class DemoShop(IIridiumClient client, IIridiumCluster cluster)
 
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(200);
 
-    private static readonly TimeSpan JoinTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan JoinTimeout = TimeSpan.FromMinutes(1);
 
     private static readonly string[] Customers = ["ada", "alan", "barbara", "dennis", "edsger", "grace", "ken", "linus", "margaret", "niklaus", "radia", "tony"];
 
@@ -24,6 +24,7 @@ internal sealed class DemoShop(IIridiumClient client, IIridiumCluster cluster)
     {
         try
         {
+            if (nodes > 1) report($"Waiting for {nodes} nodes, and then opening the shop...");
             for (TimeSpan waited = default; waited < JoinTimeout && await CountNodesAsync(cancellationToken) < nodes; waited += Pace) await Task.Delay(Pace, cancellationToken);
             await OpenAsync(cancellationToken);
             report("The demo shop is open. One subscription keeps failing: open it from the dashboard's overview, and find out why.");
@@ -54,6 +55,9 @@ internal sealed class DemoShop(IIridiumClient client, IIridiumCluster cluster)
         }
         await CallAsync("subscription", "grace", "apply_coupon", ["WELCOME20"], cancellationToken);
         await client.GetProgram("subscription", "grace").SendAsync("renew", [], null, cancellationToken);
+        // Random customers seldom spend enough to need an approval.
+        await CallAsync("cart", "ada", "add", ["kettle", 2], cancellationToken);
+        await CallAsync("cart", "ada", "checkout", [], cancellationToken);
     }
 
     private async Task SendCustomersAsync(CancellationToken cancellationToken)

@@ -1,33 +1,33 @@
 """An order. A large one waits for approval, and expires after three days."""
-from iridium import send
+import asyncio
 
 APPROVAL_LIMIT = 5000
 THREE_DAYS = 3 * 24 * 60 * 60
 
 status = "new"
 order = None
+approved = asyncio.Event()
 
 
-def place(customer: str, items: dict[str, int], cents: int) -> str:
-    global order, status
+async def place(customer: str, items: dict[str, int], cents: int):
+    global order
     order = {"customer": customer, "items": items, "cents": cents}
-    if cents <= APPROVAL_LIMIT:
-        return approve()
-    status = "waiting for approval"
-    send(_expire, after=THREE_DAYS)
-    return status
+    asyncio.create_task(_fulfill())
 
 
-def approve() -> str:
-    """Ships the order."""
+def approve():
+    """Lets a large order ship."""
+    approved.set()
+
+
+async def _fulfill():
     global status
-    if status in ("new", "waiting for approval"):
-        status = "shipped"
-        print(f"Shipped {order['items']} to {order['customer']}")
-    return status
-
-
-def _expire():
-    global status
-    if status == "waiting for approval":
-        status = "expired"
+    if order["cents"] > APPROVAL_LIMIT:
+        status = "waiting for approval"
+        try:
+            await asyncio.wait_for(approved.wait(), THREE_DAYS)
+        except TimeoutError:
+            status = "expired"
+            return
+    status = "shipped"
+    print(f"Shipped {order['items']} to {order['customer']}")

@@ -30,14 +30,21 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
             await tab.FollowAsync("td a", "subscription/grace");
             await tab.ShowsAsync(".timeline", "apply_coupon('WELCOME20')");
 
+            await tab.Page.GoToAsync($"{address}program?name=order/ada-1");
+            await tab.ShowsAsync(".list", "approved.wait()");
+            await tab.ReviewAsync("workflow");
+
             await FindBugAsync(tab, address);
             await FixBugAsync(tab, address);
 
             await tab.Page.GoToAsync(address);
             await tab.ShowsAsync("[data-node=node3]", "Up");
+            await tab.ShowsAsync("#failures", "Before v2");
             await tab.ReviewAsync("overview");
+            int calls = await CountCallsAsync(tab);
             ChildOf(demo, "node3").Kill();
             await tab.Page.WaitForFunctionAsync("() => !document.querySelector('[data-node=node3] .good')");
+            Assert.InRange(await CountCallsAsync(tab), calls, int.MaxValue);
             demo.StandardInput.Close();
             await tab.ShowsAsync("#offline:not([hidden])", "does not reply");
             tab.AssertNoProblems();
@@ -63,7 +70,7 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
         await tab.ShowsAsync(".error", Hostile);
         Assert.DoesNotMatch("rival|Nodes", await tab.Page.EvaluateExpressionAsync<string>("document.body.innerText"));
         await tab.ReviewAsync("hostile-overview");
-        await tab.FollowAsync("td a", Hostile);
+        await tab.FollowAsync("#failures a", Hostile);
         await tab.ClickAsync("[data-function=write] summary");
         await tab.Page.TypeAsync("[data-function=write] input", $"{Hostile}\n");
         await tab.ShowsAsync("[data-function=write] .reply", "onerror");
@@ -109,6 +116,7 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
         await tab.Page.TypeAsync("[name=token]", issued.Secret);
         await tab.FollowAsync("button", "Sign in");
         await tab.ShowsAsync(".empty", "Nothing has failed");
+        await tab.ShowsAsync(".empty", "Nothing is deployed yet");
         await tab.ReviewAsync("empty-overview");
         await tab.FollowAsync("nav a", "Programs");
         await tab.ShowsAsync(".empty", "Deploy a module");
@@ -118,7 +126,7 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
     private static async Task FindBugAsync(DashboardTab tab, string address)
     {
         await tab.Page.GoToAsync(address);
-        await tab.FollowAsync("td a", "Debug");
+        await tab.FollowAsync("#failures a", "Debug");
         await tab.ShowsAsync(".current", "raise ValueError");
         await tab.ShowsAsync("#locals [data-path=cents]", "-45600");
         foreach (string line in (string[])["if cents < 0", "cents = _price()", "return round(base"])
@@ -142,6 +150,9 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
     {
         await tab.FollowAsync("a", "Edit the code");
         await tab.Page.EvaluateFunctionAsync("() => { const area = document.querySelector('textarea'); area.selectionStart = area.selectionEnd = area.value.indexOf('discount))') + 8; }");
+        await tab.Page.Keyboard.TypeAsync("s");
+        await tab.ShowsAsync(".line.doubtful", "discounts");
+        await tab.Page.Keyboard.PressAsync("Backspace");
         await tab.Page.Keyboard.TypeAsync(" /");
         await tab.ShowsAsync("#problems", "SyntaxError");
         await tab.Page.Keyboard.TypeAsync(" 100");
@@ -159,6 +170,7 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
         // The failure is still there to debug, in the old source.
         await tab.Page.GoToAsync($"{address}program?name=subscription/grace");
         await tab.ShowsAsync(".timeline", "version 1 to 2");
+        await tab.ShowsAsync(".notice", "before version 2");
         await tab.ClickAsync("button", "Move");
         await tab.ClickAsync("dialog button", "Confirm");
         await tab.ShowsAsync(".timeline", "moved to node");
@@ -168,6 +180,9 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
         await tab.FollowAsync("nav a", "Deployments");
         await tab.ReviewAsync("deployments");
     }
+
+    private static Task<int> CountCallsAsync(DashboardTab tab) =>
+        tab.Page.EvaluateExpressionAsync<int>("parseInt(document.querySelector('.chart .grow').textContent.replace(',', ''))");
 
     private static async Task<string> ReadAddressAsync(Process demo)
     {

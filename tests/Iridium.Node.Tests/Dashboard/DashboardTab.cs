@@ -35,7 +35,7 @@ internal sealed class DashboardTab(IBrowser browser, IPage page) : IAsyncDisposa
         return tab;
     }
 
-    /// <summary>Waits until an element contains a text.</summary>
+    /// <summary>Waits until an element contains a string.</summary>
     public Task ShowsAsync(string selector, string text) => FindAsync(selector, text);
 
     public async Task ClickAsync(string selector, string text = "") => await (await FindAsync(selector, text)).EvaluateFunctionAsync("element => element.click()");
