@@ -134,6 +134,8 @@ internal sealed class JoinActor : ReceiveActor, IWithTimers
 
     private void Join(Address peer)
     {
+        // A busy peer may have used most of the time to reply, and giving up now would abandon a join that is about to succeed.
+        if (_accepted is null) Timers.StartSingleTimer("timeout", new TimedOut(), _options.JoinTimeout);
         _accepted = peer;
         Context.Parent.Tell(new Accepted(peer));
         _cluster.Join(peer);

@@ -12,16 +12,22 @@ internal sealed class DevCluster : IAsyncDisposable
 {
     private const int LinesShown = 10;
 
+    /// <summary>The environment variable that marks a child process.</summary>
+    private const string ChildVariable = "IRIDIUM_DEV_CHILD";
+
     private readonly List<Child> _children = [];
 
     private DevCluster()
     {
     }
 
+    /// <summary>Whether this process is one of the other nodes.</summary>
+    public static bool IsChild => Environment.GetEnvironmentVariable(ChildVariable) is { Length: > 0 };
+
     /// <param name="first">The address of the node that the others join.</param>
     /// <param name="options">The first node's settings.</param>
     /// <param name="folder">The shared data directory, in which files are named by alias.</param>
-    /// <param name="tell">Receives a message when a child exits unexpectedly.</param>
+    /// <param name="report">Receives a message when a child exits unexpectedly.</param>
     public static DevCluster Start(Endpoint first, NodeSettings options, string folder, Action<string> report)
     {
         var cluster = new DevCluster();
@@ -90,6 +96,7 @@ internal sealed class DevCluster : IAsyncDisposable
         // Not an argument, because it can contain a password.
         start.Environment[SettingTable.Store.Variable] = options.Store;
         start.Environment[NodeService.EndsWithInput] = "1";
+        start.Environment[ChildVariable] = "1";
         start.RedirectStandardInput = true;
         start.RedirectStandardOutput = true;
         start.RedirectStandardError = true;

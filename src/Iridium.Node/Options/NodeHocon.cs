@@ -11,6 +11,8 @@ internal static class NodeHocon
 {
     public const string StoreMembershipKey = "iridium.cluster.store-membership";
 
+    private const string JoinTimeoutKey = "iridium.node.join-timeout";
+
     private const string TransportKey = "akka.remote.dot-netty.tcp.transport-class";
 
     /// <param name="alias">The node's alias, which is also published as a cluster role.</param>
@@ -37,6 +39,8 @@ internal static class NodeHocon
             if (!file.HasPath(TransportKey)) chosen[TransportKey] = "Iridium.Node.Hosting.TlsTransport, iridium";
         }
         if (!file.HasPath(StoreMembershipKey) && FindsClusterInStore(options, file)) chosen[StoreMembershipKey] = "on";
+        // The nodes of `iridium dev` start at once and compete for the cores, and their peer is known to be running.
+        if (!file.HasPath(JoinTimeoutKey) && Hosting.DevCluster.IsChild) chosen[JoinTimeoutKey] = "2m";
         var own = new Endpoint(options.PublicHost ?? options.Server.Endpoint.Host, port);
         string hocon = string.Concat(chosen.Concat(SeedNodes.Choose(file, own, former))
             .Select(setting => $"{setting.Key} = {setting.Value!.ToJsonString()}\n"));
