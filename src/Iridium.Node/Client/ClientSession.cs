@@ -80,6 +80,7 @@ internal sealed record ClientSession(ApiClient Api, string? Tenant, bool Json, T
             400 or 413 => "correct this and run the command again",
             401 => $"set {ApiClient.TokenVariable} to a valid token",
             403 => $"check --tenant, and the roles of the token in {ApiClient.TokenVariable}",
+            404 when problem.TextOrNull("type") == "urn:iridium:problem:function-not-found" => "`iridium deployments show NAME` lists a deployment's functions",
             404 => "check the name and --tenant; `iridium deployments` and `iridium ps` list what exists",
             429 or 503 => "try again later",
             504 when problem.TextOrNull("callId") is { } id => $"`iridium result {id}` waits for the result",

@@ -55,6 +55,8 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
         string programs = files.Length == 1 ? "1 program" : $"{files.Length} programs";
         string summary = found == 0 ? "no errors" : found == 1 ? "1 error" : $"{found} errors";
         errors.WriteLine($"{programs}, {summary}{(warnings == 0 ? "" : warnings == 1 ? ", 1 warning" : $", {warnings} warnings")}.");
+        if (reported.Any(error => error.Kind == nameof(SourceErrorKind.ModuleNotFoundError)))
+            errors.WriteLine("If a missing module is a host module of your application, run `iridium stubs` in the program's folder.");
         return found == 0 ? ExitCode.Ok : ExitCode.NotAProgram;
     }
 

@@ -21,6 +21,17 @@ public sealed class SchemaTests : StoreTest
             : BlobHash.Of(File.ReadAllBytes(Database.Location));
     }
 
+    [Theory]
+    [InlineData("ALTER TABLE iridium_deployment DROP COLUMN stable_version")]
+    [InlineData("DROP TABLE iridium_deployment")]
+    public async Task A_store_whose_tables_differ_says_what_to_do(string change)
+    {
+        await IridiumStore.MigrateAsync(Database.Location);
+        Database.Execute(change);
+        var failure = await Assert.ThrowsAsync<StoreUnavailableException>(() => Store.FindDeploymentAsync("default", "cart"));
+        Assert.Contains("another pre-release build", failure.Message);
+    }
+
     [Fact]
     public async Task The_script_creates_a_current_schema()
     {

@@ -38,8 +38,11 @@ public sealed class CheckCommandTests : IDisposable
     [Fact]
     public void Calls_of_the_host_are_checked_by_its_stubs()
     {
-        _folder.File("host.pyi", "def charge(customer: str, cents: int) -> str: ...\n");
         string file = _folder.File("shop.py", "from host import charge\ncharge('ada')\n");
+        new CheckCommand(TextWriter.Null, _errors, json: false).Run([file]);
+        Assert.Contains("run `iridium stubs`", _errors.ToString());
+
+        _folder.File("host.pyi", "def charge(customer: str, cents: int) -> str: ...\n");
         new CheckCommand(_output, _errors, json: false).Run([file]);
         Assert.Contains("shop.py:2:1: TypeError: charge() missing 1 required positional argument: 'cents'", _output.ToString());
     }

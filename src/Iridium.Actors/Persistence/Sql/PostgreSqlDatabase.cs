@@ -111,6 +111,7 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
         PostgresException { SqlState: PostgresErrorCodes.InvalidCatalogName } => "Create the database, or correct its name.",
         PostgresException { SqlState: PostgresErrorCodes.DiskFull } => "Free some space on the server's disk.",
         PostgresException { SqlState: PostgresErrorCodes.ReadOnlySqlTransaction } => "Connect to the primary server.",
+        PostgresException { SqlState: PostgresErrorCodes.UndefinedTable or PostgresErrorCodes.UndefinedColumn } => SchemaAdvice,
         NpgsqlException and not PostgresException => "Check that the server is running and can be reached.",
         _ => null,
     };

@@ -78,6 +78,9 @@ internal sealed class SqliteDatabase : SqlDatabase
             "Check that the location names a file, and that this user can write to the file and its folder.",
         SqliteException { SqliteErrorCode: raw.SQLITE_NOTADB } => "Choose another location.",
         SqliteException { SqliteErrorCode: raw.SQLITE_CORRUPT } => "Restore it from a backup.",
+        // SQLite has no error code for these.
+        SqliteException { SqliteErrorCode: raw.SQLITE_ERROR, Message: var message }
+            when ((string[])["no such table", "no such column", "has no column"]).Any(message.Contains) => SchemaAdvice,
         FileNotFoundException => "Put it back, or restart the node to begin with an empty store.",
         _ => null,
     };
