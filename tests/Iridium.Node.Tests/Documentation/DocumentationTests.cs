@@ -22,6 +22,15 @@ public sealed class DocumentationTests
         where !Path.Exists(target.Path) || (parts.Length > 1 && !target.Anchors.Contains(parts[1]))
         select $"{page.Name}: {link}");
 
+    /// <summary>These are the only relative links that <c>dotnet pack</c> rewrites for NuGet.</summary>
+    [Fact]
+    public void Package_readmes_link_only_through_the_root_of_the_repository() => Assert.Empty(
+        from page in Page.All
+        where page.Name.StartsWith("src/Iridium.", StringComparison.Ordinal)
+        from link in page.Links
+        where !link.StartsWith("../../", StringComparison.Ordinal) && !link.StartsWith("https://", StringComparison.Ordinal)
+        select $"{page.Name}: {link}");
+
     [Fact]
     public void The_index_lists_every_page() =>
         Assert.Empty(Page.FilesIn("docs", "*.md").Select(Path.GetFileName).Except([.. new Page("docs/README.md").Links, "README.md"]));

@@ -94,6 +94,18 @@ internal static class Hosting
         // end-snippet
     }
 
+    public static async Task ApproveAsync(IIridiumClient iridium)
+    {
+        // begin-snippet: workflow
+        IProgramHandle order = iridium.GetProgram("order", "7");
+        CallId id = await order.SendAsync("place", ["ada", 4500, new[] { "lamp" }]);    // CallAsync would wait for the approval
+        string status = await order.QueryAsync<string>("status");
+
+        await order.CallAsync<object>("approve", []);                                   // days later, on any node
+        status = await iridium.GetResultAsync<string>(id);
+        // end-snippet
+    }
+
     public static async Task SpawnAsync(IIridiumClient iridium)
     {
         // begin-snippet: spawn
