@@ -21,7 +21,7 @@ public sealed record DeploymentPlan(string Deployment, int FromVersion, int ToVe
     /// <summary>The copies that rejected the upgrade.</summary>
     public long Rejected { get; init; }
 
-    /// <summary>The first 100 of those.</summary>
+    /// <summary>The first 100 rejections.</summary>
     public ImmutableArray<UpgradeRejection> Rejections { get; init; } = [];
 
     /// <summary>Why the top-level code fails in a new instance, whatever its key; otherwise null. It is run until its first request to the host.</summary>
@@ -39,7 +39,7 @@ public sealed record DeploymentPlan(string Deployment, int FromVersion, int ToVe
     /// <summary>The replayed calls that had another result, or made other calls.</summary>
     public long DifferentCalls { get; init; }
 
-    /// <summary>Up to 100 of those, covering as many functions as possible.</summary>
+    /// <summary>Up to 100 of the calls that differed, covering as many functions as possible.</summary>
     public ImmutableArray<ReplayDifference> Differences { get; init; } = [];
 
     /// <summary>The fuel that the plan used, which was charged to the tenant.</summary>

@@ -25,7 +25,7 @@ public interface IIridiumTenants
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task SuspendAsync(string tenant, CancellationToken cancellationToken = default);
 
-    /// <summary>Ends a suspension. Overdue timers fire.</summary>
+    /// <summary>Ends a suspension. Missed timers fire.</summary>
     /// <param name="tenant">The tenant's name.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task ResumeAsync(string tenant, CancellationToken cancellationToken = default);

@@ -132,7 +132,7 @@ public sealed class StoreOptions
     /// </summary>
     public string Location { get; set; } = "";
 
-    /// <summary>How much computation a program may have to repeat after a failure. Large programs are saved less often.</summary>
+    /// <summary>How much computation a program may have to repeat after a failure. Large programs take snapshots less often.</summary>
     [PositiveDuration]
     public TimeSpan SnapshotInterval { get; set; } = TimeSpan.FromSeconds(1);
 

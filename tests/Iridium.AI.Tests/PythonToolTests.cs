@@ -96,7 +96,7 @@ public sealed class PythonToolTests
         .InvokeAsync(new AIFunctionArguments { ["script"] = script })}";
 
     /// <summary>Sends one script, and then its final message.</summary>
-    private sealed class ScriptedModel(string script, string answer) : IChatClient
+    private sealed class ScriptedModel(string script, string reply) : IChatClient
     {
         public List<string> Results { get; } = [];
 
@@ -110,7 +110,7 @@ public sealed class PythonToolTests
                 return Task.FromResult(new ChatResponse(new ChatMessage(ChatRole.Assistant, [call])));
             }
             Results.Add($"{result.Result}");
-            return Task.FromResult(new ChatResponse(new ChatMessage(ChatRole.Assistant, answer)));
+            return Task.FromResult(new ChatResponse(new ChatMessage(ChatRole.Assistant, reply)));
         }
 
         public IAsyncEnumerable<ChatResponseUpdate> GetStreamingResponseAsync(

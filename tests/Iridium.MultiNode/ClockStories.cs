@@ -13,8 +13,8 @@ public sealed class ClockStories(ITestOutputHelper output) : NodeStories(output)
         measured = 0
 
         def now(): return time.time()
-        def remind(text): send(ring, text, after=3)
-        def ring(text): report(text)
+        def remind(text): send(fire, text, after=3)
+        def fire(text): report(text)
 
         def measure():
             global measured

@@ -22,12 +22,12 @@ public sealed class OutputStories(ITestOutputHelper output) : NodeStories(output
             djmpe @again
             hlt
             """);
-        string quick = File("quick.conf", """
+        string fast = File("fast.conf", """
             include "timeouts.conf"
             iridium { shell.max-lines-per-second = 100000, vm.output { rate = 1000000, burst = 1000000 } }
             """);
-        NodeProcess node1 = Start("node1", "--start-cluster", "--config", quick);
-        Start("node2", "--config", quick, $"--join=127.0.0.1:{await node1.Port()}");
+        NodeProcess node1 = Start("node1", "--start-cluster", "--config", fast);
+        Start("node2", "--config", fast, $"--join=127.0.0.1:{await node1.Port()}");
         await node1.Says("Hello from node2");
         await node1.Type($"!spawn {counter} --on node2");
         await node1.Says("counter.iasm finished with code 0");

@@ -22,7 +22,7 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
         for (long end = long.MaxValue; offset < end;)
         {
             var updates = (Updates)await context.RequestAsync(id, new ReadUpdates(0, offset, int.MaxValue, 0, 0, 0), cancellationToken).ConfigureAwait(false);
-            // A program that keeps printing must not keep the reader for ever.
+            // A program that keeps printing must not keep the subscriber forever.
             end = updates.Output.IsEmpty ? 0 : Math.Min(end, updates.End);
             await foreach (OutputChunk chunk in OutputOf(node, updates, offset, cancellationToken).ConfigureAwait(false))
             {

@@ -171,9 +171,9 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers
     private void OnTick()
     {
         long now = Now;
-        PendingRequest[] overdue = [.. _pending.Values.Where(request => request.RetryAt <= now && request.InUnaccepted?.Previous is null)];
-        foreach (PendingRequest request in overdue) request.Recipient!.Activation = null;
-        Retransmit(overdue);
+        PendingRequest[] timedOut = [.. _pending.Values.Where(request => request.RetryAt <= now && request.InUnaccepted?.Previous is null)];
+        foreach (PendingRequest request in timedOut) request.Recipient!.Activation = null;
+        Retransmit(timedOut);
         _isTicking = false;
         if (_pending.Count > 0) ScheduleTick();
     }

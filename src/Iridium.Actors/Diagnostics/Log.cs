@@ -44,7 +44,7 @@ internal static partial class Log
     [LoggerMessage(24, LogLevel.Warning, "The programs of tenant {Tenant} log more than {Rate} records per second; {Count} were left out. Their output has all of them")]
     public static partial void ProgramLogsDropped(this ILogger logger, string tenant, int rate, long count);
 
-    [LoggerMessage(20, LogLevel.Information, "The store has no live cluster, so this node founds one")]
+    [LoggerMessage(20, LogLevel.Information, "The store has no live cluster, so this node forms a new one")]
     public static partial void FoundedCluster(this ILogger logger);
 
     [LoggerMessage(21, LogLevel.Warning, "This node has not joined its cluster, and keeps trying. {Reason}")]

@@ -48,7 +48,7 @@ internal sealed class KvModule(NodeAccessor accessor)
     {
         NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
         var id = new ProgramId(key.Tenant, ProgramName);
-        // A change that is made again after a failure must not take effect twice. A read may.
+        // A change that is retried after a failure must not take effect twice. Repeating a read is harmless.
         var invoke = new Invoke(function, ProgramCalls.Arguments(node.Host.Reader, arguments), CallMode.Call)
         {
             IdempotencyKey = function is "get" or "keys" ? null : key.ToString(),

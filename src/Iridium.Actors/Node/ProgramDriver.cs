@@ -331,7 +331,7 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
         // The backstop must never stop the replay of what is committed.
         if (execution.Current?.Machine is { Values: not null } machine) machine.Backstop = isLive ? _backstop ??= new ThreadBackstop() : null;
         if (Runtime.CanRun) _queries?.CountSlice();
-        Runtime.RunSlice(_node.Engine, _node.Options.Vm.SliceFuel, now, pausesBetweenSteps: _queries is { IsOverdue: true });
+        Runtime.RunSlice(_node.Engine, _node.Options.Vm.SliceFuel, now, pausesBetweenSteps: _queries is { IsStarved: true });
         _upgrades.Record(began);
         long queryFuel = _queries?.RunSlice(_backstop ??= new ThreadBackstop()) ?? 0;
         _awaitsTurn = CanRun;

@@ -3,7 +3,7 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Actors.Node;
 
-/// <summary>Looks into a program without changing what it will do.</summary>
+/// <summary>Inspects a program without changing its behavior.</summary>
 internal static class ProgramInspector
 {
     public const int MaxTrace = 100;

@@ -29,10 +29,10 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ProgramId id, NodeServ
     private long _slices;
 
     /// <summary>Whether <see cref="RunSlice"/> would make progress.</summary>
-    public bool CanRun => _evaluation is not null || (_queue.Count > 0 && (runtime.IsBlocked || (IsOverdue && runtime.IsBetweenSteps)));
+    public bool CanRun => _evaluation is not null || (_queue.Count > 0 && (runtime.IsBlocked || (IsStarved && runtime.IsBetweenSteps)));
 
     /// <summary>Whether the program should pause between two calls, because a query has waited long enough.</summary>
-    public bool IsOverdue => _evaluation is null && _queue.TryPeek(out (Requester, long Slice) first) && _slices - first.Slice >= PatientSlices;
+    public bool IsStarved => _evaluation is null && _queue.TryPeek(out (Requester, long Slice) first) && _slices - first.Slice >= PatientSlices;
 
     public bool IsEmpty => _queue.Count == 0;
 

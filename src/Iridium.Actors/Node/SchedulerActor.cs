@@ -10,7 +10,7 @@ namespace Iridium.Actors.Node;
 
 /// <summary>
 /// Does the cluster's background work: it activates passivated programs for their timers, recovers the programs of failed nodes, delivers
-/// watches, and applies retention. Only the oldest node with a lease works. Everything is idempotent, so an overlap does no harm.
+/// watches, and applies retention. Only the oldest node with a lease does this work. Everything is idempotent, so an overlap does no harm.
 /// </summary>
 /// <remarks>It is not a cluster singleton, because the oldest member may have no store, and a node without a cluster needs it too.</remarks>
 internal sealed class SchedulerActor : ReceiveActor, IWithTimers
@@ -25,7 +25,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers
 
     private const int MaxDeferred = 100_000;
 
-    /// <summary>How long a program that could not be activated is left alone.</summary>
+    /// <summary>The delay before a failed activation is retried.</summary>
     private const long DeferMilliseconds = 1000;
 
     private const long SweepMilliseconds = 2000;

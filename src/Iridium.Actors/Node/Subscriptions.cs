@@ -15,7 +15,7 @@ internal sealed class Subscriptions(long start, Updates template)
     /// <summary>The characters of one response: at three bytes each, they fit into a frame.</summary>
     private const int MaxBatch = 24 << 10;
 
-    /// <summary>What each chunk counts besides its text, against both limits.</summary>
+    /// <summary>The overhead of each chunk, in characters, which counts against both limits.</summary>
     private const int ChunkOverhead = 32;
 
     private const int MaxExits = 16;
@@ -58,7 +58,7 @@ internal sealed class Subscriptions(long start, Updates template)
         _chunks.RemoveRange(0, kept);
     }
 
-    /// <param name="replaces">Whether it takes the place of a final exit that there already is.</param>
+    /// <param name="replaces">Whether it takes the place of an existing final exit.</param>
     public void Add(ProgramEffect.Exited exited, bool replaces = true)
     {
         if (!replaces && _exits is [.., { Exited.IsFinal: true }]) return;
@@ -71,7 +71,7 @@ internal sealed class Subscriptions(long start, Updates template)
 
     public void Update(long inputRequest, long fuel) => (_inputRequest, _fuel) = (inputRequest, fuel);
 
-    /// <returns>The news; <see cref="Accepted"/> if there is none, and the poll is parked.</returns>
+    /// <returns>The new output and exits; <see cref="Accepted"/> if there are none, and the poll is parked.</returns>
     public IResponse Poll(Requester requester, ReadUpdates cursor)
     {
         Updates updates = Read(cursor);
@@ -85,7 +85,7 @@ internal sealed class Subscriptions(long start, Updates template)
 
     public void Remove(long subscriber) => _subscribers.Remove(subscriber);
 
-    /// <summary>Returns the responses to the parked polls that have news.</summary>
+    /// <summary>Returns the responses to the parked polls that have new output or exits.</summary>
     public (Requester To, Updates Updates)[] TakeResponses()
     {
         if (_subscribers.Count == 0) return [];

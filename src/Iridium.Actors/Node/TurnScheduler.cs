@@ -4,7 +4,7 @@ namespace Iridium.Actors.Node;
 /// Shares the VM threads among tenants by CPU time, and in round robin among one tenant's programs. It grants only as many turns as there
 /// are threads, so a call to an idle program never queues behind more than one slice per thread. It is thread-safe.
 /// </summary>
-/// <remarks>A program whose thread is overdue (see <see cref="VmThreadPool"/>) holds no turn. It counts against its tenant's share of such threads.</remarks>
+/// <remarks>A program whose thread is long-running (see <see cref="VmThreadPool"/>) holds no turn. It counts against its tenant's share of such threads.</remarks>
 internal sealed class TurnScheduler(int threads)
 {
     /// <summary>A tenant that has had the node to itself for this long is not metered when its programs handle a message.</summary>
@@ -23,12 +23,12 @@ internal sealed class TurnScheduler(int threads)
     private long _contendedAt = -AloneMilliseconds;
     private long _virtualTime;
     private int _granted;
-    private int _overdue;
+    private int _longRunning;
 
-    /// <summary>The most threads that may be overdue. Each competes for the cores and may be allocating a program's whole memory limit.</summary>
-    public int MaxOverdue { get; } = 4 * Math.Max(4, threads);
+    /// <summary>The most threads that may be long-running. Each competes for the cores and may be allocating a program's whole memory limit.</summary>
+    public int MaxLongRunning { get; } = 4 * Math.Max(4, threads);
 
-    public bool CanReplaceThread => Volatile.Read(ref _overdue) < MaxOverdue;
+    public bool CanReplaceThread => Volatile.Read(ref _longRunning) < MaxLongRunning;
 
     /// <summary>One tenant's share.</summary>
     public sealed class Account
@@ -43,7 +43,7 @@ internal sealed class TurnScheduler(int threads)
 
         internal bool IsQueued { get; set; }
 
-        internal int OverdueThreads { get; set; }
+        internal int LongRunningThreads { get; set; }
     }
 
     /// <summary>One program's place in the queue.</summary>
@@ -59,9 +59,9 @@ internal sealed class TurnScheduler(int threads)
         internal bool IsCancelled { get; set; }
 
         /// <summary>It can be two: a program's next message may start before the thread of the previous one has reported its end.</summary>
-        internal int OverdueThreads { get; set; }
+        internal int LongRunningThreads { get; set; }
 
-        internal bool HoldsTurn => IsGranted && OverdueThreads == 0;
+        internal bool HoldsTurn => IsGranted && LongRunningThreads == 0;
     }
 
     /// <summary>Returns whether a program may run one slice in the message that it is handling, without queuing for a turn.</summary>
@@ -120,21 +120,21 @@ internal sealed class TurnScheduler(int threads)
 
     /// <summary>Records that a thread has been replaced, and passes on the turn of the program that it runs.</summary>
     /// <param name="ticket">Null if the thread runs no program's message.</param>
-    public void BeginOverdue(Ticket? ticket) => CountOverdue(ticket, 1);
+    public void BeginLongRunning(Ticket? ticket) => CountLongRunning(ticket, 1);
 
     /// <summary>Records that a replaced thread has finished.</summary>
-    public void EndOverdue(Ticket? ticket) => CountOverdue(ticket, -1);
+    public void EndLongRunning(Ticket? ticket) => CountLongRunning(ticket, -1);
 
-    private void CountOverdue(Ticket? ticket, int change)
+    private void CountLongRunning(Ticket? ticket, int change)
     {
         lock (_lock)
         {
-            _overdue += change;
+            _longRunning += change;
             if (ticket is not null)
             {
                 if (ticket.HoldsTurn) _granted--;
-                ticket.OverdueThreads += change;
-                ticket.Account.OverdueThreads += change;
+                ticket.LongRunningThreads += change;
+                ticket.Account.LongRunningThreads += change;
                 if (ticket.HoldsTurn) _granted++;
             }
             foreach (Account account in _held) Queue(account);
@@ -144,10 +144,10 @@ internal sealed class TurnScheduler(int threads)
     }
 
     /// <summary>
-    /// A tenant starts no slice while it has a third as many overdue threads as are still free. One tenant alone thus gets a quarter of
-    /// <see cref="MaxOverdue"/>, and each further one leaves some for the next.
+    /// A tenant starts no slice while it has a third as many long-running threads as are still free. One tenant alone thus gets a quarter of
+    /// <see cref="MaxLongRunning"/>, and each further one leaves some for the next.
     /// </summary>
-    private bool IsHeld(Account account) => account.OverdueThreads > 0 && 3 * account.OverdueThreads >= MaxOverdue - _overdue;
+    private bool IsHeld(Account account) => account.LongRunningThreads > 0 && 3 * account.LongRunningThreads >= MaxLongRunning - _longRunning;
 
     private void Queue(Account account)
     {

@@ -81,7 +81,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
     /// <param name="Callback">Gets null if the session has ended.</param>
     public sealed record Interact(Action<ProgramRuntime?> Callback);
 
-    /// <summary>Tells the NodeActor that the activation is over. A retired script stays, for its output.</summary>
+    /// <summary>Tells the NodeActor that the activation has ended. A retired script stays, for its output.</summary>
     public sealed record Ended(Activation Activation, bool IsRetired);
 
     private sealed record Loaded(StoredProgram? Program);
@@ -308,7 +308,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers
         if (Runtime.IsLive)
         {
             driver.UpdateLimits();
-            // Overdue timers come before the requests that activated the program.
+            // Missed timers come before the requests that activated the program.
             if ((!_journal.IsClaimed || Runtime.NextWakeUp <= _node.Clock.Now) && !_activation.Tenant.IsSuspended) Runtime.Tick(_node.Clock.Now);
             while (_requests.TryTake(Runtime) is { } next)
             {

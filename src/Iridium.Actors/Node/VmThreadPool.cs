@@ -4,12 +4,12 @@ namespace Iridium.Actors.Node;
 
 /// <summary>
 /// The threads on which a node's programs run. A native function, a snapshot or an upgrade cannot be interrupted, so a thread whose work
-/// item takes long is <em>overdue</em>: a new thread takes its place and its turn, and it exits when the item ends. It is thread-safe.
+/// item takes long is <em>long-running</em>: a new thread takes its place and its turn, and it exits when the item ends. It is thread-safe.
 /// </summary>
 /// <remarks>Akka.NET's dedicated pool has a fixed size, and the .NET pool adds threads only after hundreds of milliseconds.</remarks>
 internal sealed class VmThreadPool : IDisposable
 {
-    /// <summary>A work item that two consecutive inspections see is overdue, which is after 5 to 10 ms.</summary>
+    /// <summary>A work item that two consecutive inspections see is long-running, which is after 5 to 10 ms.</summary>
     private static readonly TimeSpan InspectionInterval = TimeSpan.FromMilliseconds(5);
 
     /// <summary>The watchdog sleeps after this many inspections without work, so that an idle node uses no CPU.</summary>
@@ -78,19 +78,19 @@ internal sealed class VmThreadPool : IDisposable
 
     private void TryReplace(ref Worker worker, long state)
     {
-        if (!_turns.CanReplaceThread || Interlocked.CompareExchange(ref worker.State, Worker.Overdue, state) != state) return;
-        Worker overdue = worker;
+        if (!_turns.CanReplaceThread || Interlocked.CompareExchange(ref worker.State, Worker.LongRunning, state) != state) return;
+        Worker replaced = worker;
         try
         {
             worker = StartWorker();
         }
-        // The process is at its limit of threads. The overdue thread finds that it is still in the pool, and stays.
+        // The process is at its limit of threads. The thread finds that it is still in the pool, and stays.
         catch (Exception failure) when (failure is OutOfMemoryException or ThreadStartException)
         {
-            overdue.State = state;
+            replaced.State = state;
             return;
         }
-        _turns.BeginOverdue(overdue.OverdueTicket = overdue.Ticket);
+        _turns.BeginLongRunning(replaced.LongRunningTicket = replaced.Ticket);
     }
 
     private Worker StartWorker()
@@ -108,7 +108,7 @@ internal sealed class VmThreadPool : IDisposable
             Interlocked.Exchange(ref worker.State, state);
             if (!_isWatched.IsSet) _isWatched.Set();
             work.Execute();
-            if (Interlocked.Exchange(ref worker.State, state + 1) == Worker.Overdue && HasBeenReplaced(worker, state + 1)) return;
+            if (Interlocked.Exchange(ref worker.State, state + 1) == Worker.LongRunning && HasBeenReplaced(worker, state + 1)) return;
             worker.Ticket = null;
         }
     }
@@ -119,7 +119,7 @@ internal sealed class VmThreadPool : IDisposable
         {
             worker.State = idleState;
             if (_workers.Contains(worker)) return false;
-            _turns.EndOverdue(worker.OverdueTicket);
+            _turns.EndLongRunning(worker.LongRunningTicket);
             return true;
         }
     }
@@ -167,7 +167,7 @@ internal sealed class VmThreadPool : IDisposable
 
     private sealed class Worker
     {
-        public const long Overdue = -2;
+        public const long LongRunning = -2;
 
         /// <summary>Counts the starts and ends of work items, so it is odd during one. Reading a clock for each item would cost more.</summary>
         public long State;
@@ -177,6 +177,6 @@ internal sealed class VmThreadPool : IDisposable
         public TurnScheduler.Ticket? Ticket { get; set; }
 
         /// <summary>The ticket that the scheduler was told of.</summary>
-        public TurnScheduler.Ticket? OverdueTicket { get; set; }
+        public TurnScheduler.Ticket? LongRunningTicket { get; set; }
     }
 }

@@ -98,12 +98,12 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
             var failure = error as StoreUnavailableException
                 ?? new StoreUnavailableException($"A write to the store {database.Location} failed: {error.Message}", error);
             foreach (PendingCommit commit in batch) commit.SetException(failure);
-            FailOverdue(failure);
+            FailTimedOut(failure);
         }
     }
 
     /// <summary>Fails the commits that have waited long behind a failed batch, so that their timeouts do not add up.</summary>
-    private void FailOverdue(StoreUnavailableException failure)
+    private void FailTimedOut(StoreUnavailableException failure)
     {
         lock (_gate)
         {

@@ -59,7 +59,7 @@ internal sealed class DeduplicationTable
     }
 
     /// <summary>Removes the sender's oldest result if a long call holds back its acknowledgement. The store must keep it instead.</summary>
-    public CallResult? TakeOverdue(long id)
+    public CallResult? TakeUnacknowledged(long id)
     {
         if (_senders.GetValueOrDefault(id) is not { Results: [{ } oldest, ..] } sender
             || (sender.At - oldest.At < MaxUnacknowledgedMilliseconds && sender.Results.Count <= MaxUnacknowledged)) return null;

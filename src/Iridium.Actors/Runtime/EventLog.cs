@@ -34,7 +34,7 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
 
     public long SequenceNr { get; private set; } = sequenceNr;
 
-    /// <summary>Whether recovery is over, and new events are recorded.</summary>
+    /// <summary>Whether recovery has completed, and new events are recorded.</summary>
     public bool IsLive { get; private set; }
 
     public bool HasMoreToReplay => _replay.Count > 0 || _readsLeft > 0 || Progress.IsBehind;

@@ -185,13 +185,13 @@ internal sealed class HostCallBroker(ProgramContext context, EventLog log, Outpu
         _endsInStep = false;
     }
 
-    public void Save(ProgramSnapshot saved)
+    public void Save(ProgramSnapshot snapshot)
     {
-        Schedule.Save(saved);
-        Operations.Save(saved);
-        (saved.Pending, saved.EndsAfterCall, saved.EndsInStep) = (Pending, _ends, _endsInStep);
-        saved.CancelledTimers.AddRange(_cancelledTimers);
-        if (_endsAfterTask != 0) (saved.Loop ??= new LoopState()).EndsAfterTask = _endsAfterTask;
+        Schedule.Save(snapshot);
+        Operations.Save(snapshot);
+        (snapshot.Pending, snapshot.EndsAfterCall, snapshot.EndsInStep) = (Pending, _ends, _endsInStep);
+        snapshot.CancelledTimers.AddRange(_cancelledTimers);
+        if (_endsAfterTask != 0) (snapshot.Loop ??= new LoopState()).EndsAfterTask = _endsAfterTask;
     }
 
     /// <summary>Translates another program's response to what the calling program sees.</summary>

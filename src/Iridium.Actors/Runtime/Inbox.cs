@@ -23,7 +23,7 @@ internal sealed class Inbox
     public Inbox(OutputGate gate, ProgramSnapshot snapshot)
     {
         _gate = gate;
-        Senders = new DeduplicationTable(snapshot.Senders, () => _pending.Values.Select(pending => pending.Call.Sender));
+        Deduplication = new DeduplicationTable(snapshot.Senders, () => _pending.Values.Select(pending => pending.Call.Sender));
         foreach (Call call in snapshot.Queue.Concat(snapshot.Timers.Select(timer => timer.Call))) Track(call);
         foreach (Call call in snapshot.Queue) Enqueue(call);
         if (snapshot.Loop is not { } loop) return;
@@ -44,7 +44,7 @@ internal sealed class Inbox
         public bool IsCompleted { get; set; }
     }
 
-    public DeduplicationTable Senders { get; }
+    public DeduplicationTable Deduplication { get; }
 
     /// <summary>The calls that are queued, and the plain call that is running.</summary>
     public int Count => _queue.Count;
@@ -80,13 +80,13 @@ internal sealed class Inbox
     /// <summary>Returns the call in the queue that one of the program's own timers has made.</summary>
     public Call? FindCallOfTimer(long number) => _queuedByTimer.GetValueOrDefault(number);
 
-    public CallResult? FindResult(CallKey key) => _unstored.GetValueOrDefault(key) ?? Senders.Find(key.Sender, key.Number);
+    public CallResult? FindResult(CallKey key) => _unstored.GetValueOrDefault(key) ?? Deduplication.Find(key.Sender, key.Number);
 
     /// <summary>Registers an accepted call, which is queued separately because it may be delayed.</summary>
     public void Accept(Call call)
     {
-        Senders.Accept(call.Sender, call.Number, call.Acknowledged, call.At);
-        while (Senders.TakeOverdue(call.Sender) is { } overdue) Store(CallKey.Of(call.Sender, overdue.Number, null), overdue);
+        Deduplication.Accept(call.Sender, call.Number, call.Acknowledged, call.At);
+        while (Deduplication.TakeUnacknowledged(call.Sender) is { } old) Store(CallKey.Of(call.Sender, old.Number, null), old);
         Track(call);
     }
 
@@ -189,7 +189,7 @@ internal sealed class Inbox
         (result.Number, result.At) = (call.Number, Math.Max(Math.Max(call.At, call.Due / TimeSpan.MicrosecondsPerMillisecond), now));
         if (call.IdempotencyKey.Length > 0) result.Request = call.RequestHash;
         if (call.IsRetained) Store(call.Key, result);
-        else Senders.Keep(call.Sender, result, now);
+        else Deduplication.Keep(call.Sender, result, now);
         foreach (Requester waiter in pending.Waiters) _gate.Emit(new ProgramEffect.Respond(waiter, result.ToResponse()));
     }
 
@@ -219,7 +219,7 @@ internal sealed class Inbox
     public void Save(ProgramSnapshot snapshot)
     {
         snapshot.Queue.AddRange(_queue);
-        snapshot.Senders.AddRange(Senders.Save());
+        snapshot.Senders.AddRange(Deduplication.Save());
         if (_tasksStarted == 0 && _cancellations.Count == 0) return;
         LoopState loop = snapshot.Loop ??= new LoopState();
         loop.Tasks.Add(_tasks);

@@ -90,7 +90,7 @@ internal sealed class Operations
         foreach (Operation operation in Functions) Emit(operation, machine, 0);
     }
 
-    /// <summary>Repeats the host functions whose delay is over. No event records that, because a new activation repeats them anyway.</summary>
+    /// <summary>Repeats the host functions whose delay has elapsed. No event records that, because a new activation repeats them anyway.</summary>
     public void RetryDue(ProgramMachine machine)
     {
         while (NextRetry <= _log.Clock.Monotonic)

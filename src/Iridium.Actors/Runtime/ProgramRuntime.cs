@@ -323,7 +323,7 @@ internal sealed class ProgramRuntime
 
     /// <summary>Estimates the memory that the program holds, in bytes.</summary>
     public long EstimateBytes() =>
-        (_executor.Current?.EstimateLiveBytes() ?? 0) + _inbox.Bytes + _inbox.Senders.Bytes + _input.Bytes + _host.Schedule.Bytes
+        (_executor.Current?.EstimateLiveBytes() ?? 0) + _inbox.Bytes + _inbox.Deduplication.Bytes + _input.Bytes + _host.Schedule.Bytes
         + _host.Operations.Bytes + (long)TaskBytes * (_inbox.TaskCount + _host.Operations.Count);
 
     /// <summary>Takes everything that has to be stored. Only one commit may be in flight.</summary>
@@ -449,7 +449,7 @@ internal sealed class ProgramRuntime
                 else _inbox.Enqueue(call);
                 break;
             case { LineAccepted: { } line }:
-                _inbox.Senders.Accept(line.Sender, line.Number, acknowledged: 0, line.At);
+                _inbox.Deduplication.Accept(line.Sender, line.Number, acknowledged: 0, line.At);
                 _input.Add(line.HasText ? line.Text : null);
                 break;
             case { ResultRetained: { } retained }:

@@ -79,7 +79,7 @@ internal sealed class ProgramUpgrades(
     }
 
     /// <summary>Lets a copy upgrade before its queued calls, which have had no effect that a repetition must match.</summary>
-    public void ForgetInheritedCall() => _inheritedCall = null;
+    public void ClearInheritedCall() => _inheritedCall = null;
 
     /// <summary>Notes what the previous activation has left, and repeats its deferred requests.</summary>
     public void Resume()
@@ -128,7 +128,7 @@ internal sealed class ProgramUpgrades(
 
     public void Complete(long number) => _deferred.RemoveAll(request => request.Number == number);
 
-    public void Save(ProgramSnapshot saved) => saved.Deferred.AddRange(_deferred);
+    public void Save(ProgramSnapshot snapshot) => snapshot.Deferred.AddRange(_deferred);
 
     private static string ReasonOf(UpgradeResult.Rejected rejected)
     {

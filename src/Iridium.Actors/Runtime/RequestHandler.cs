@@ -25,7 +25,7 @@ internal sealed class RequestHandler(ProgramContext context, Inbox inbox, Schedu
         return key is { } wanted && !inbox.Knows(wanted) ? key : null;
     }
 
-    public bool IsOutOfOrder(Request request) => request.Previous > inbox.Senders.Latest(request.Sender);
+    public bool IsOutOfOrder(Request request) => request.Previous > inbox.Deduplication.Latest(request.Sender);
 
     /// <param name="stored">The stored result for <see cref="KeyToLookUp"/>, if there is one.</param>
     /// <param name="ended">The response to new calls if the program has ended.</param>
@@ -90,7 +90,7 @@ internal sealed class RequestHandler(ProgramContext context, Inbox inbox, Schedu
 
     private static Decision Respond(IResponse response) => new(null, response);
 
-    private bool IsDuplicate(Request request) => request.Number <= inbox.Senders.Latest(request.Sender);
+    private bool IsDuplicate(Request request) => request.Number <= inbox.Deduplication.Latest(request.Sender);
 
     private Decision OnDuplicate(Requester requester, Invoke invoke, CallKey key, CallResult? stored)
     {

@@ -76,7 +76,7 @@ internal sealed class UpgradeHost(ProgramContext context, Template target, Progr
     public void ApplyTimers()
     {
         foreach (ScheduledCall timer in _timers) schedule.AddTimer(timer);
-        // An overdue timer has fired at the activation, and its call is queued.
+        // A missed timer has fired at the activation, and its call is queued.
         var timers = new ProgramTimers(Id, clock, schedule, inbox);
         foreach (long number in _cancelled) timers.Cancel(new HostCallRequest.CancelTimer(Id.ToString(), number), running: null);
     }

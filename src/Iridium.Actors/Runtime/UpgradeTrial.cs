@@ -32,7 +32,7 @@ internal sealed class UpgradeTrial(ProgramContext context, UpgradeOffer offer, I
             copy = ProgramRuntime.Recover(context, state.ToByteArray(), 0, [], 0);
         }
         copy.Activate(now);
-        if (isInCall) copy.Upgrades.ForgetInheritedCall();
+        if (isInCall) copy.Upgrades.ClearInheritedCall();
         UpgradeOutcome? outcome = Upgrade(copy);
         _upgraded = isInCall ? null : copy.Execution.Current!.Machine;
         return outcome;

@@ -34,8 +34,8 @@ internal sealed class DeployWatcher(SourceBundle sources, ClientSession session,
     {
         session.Errors.Write(ClientSession.Sanitize($"Run {string.Join(", ", migrations.Select(name => $"{name}()"))} on every instance? A migration runs only once, even if you edit it later. [y/N] "));
         // Console.In blocks even in its asynchronous methods.
-        string? answer = await Task.Run(input.ReadLine, CancellationToken.None).WaitAsync(session.Interrupted);
-        if (answer?.Trim().ToLowerInvariant() is "y" or "yes") return true;
+        string? reply = await Task.Run(input.ReadLine, CancellationToken.None).WaitAsync(session.Interrupted);
+        if (reply?.Trim().ToLowerInvariant() is "y" or "yes") return true;
         session.Errors.WriteLine("Nothing was deployed.");
         return false;
     }

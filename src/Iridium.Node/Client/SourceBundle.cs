@@ -13,7 +13,7 @@ internal sealed class SourceBundle(string file)
 
     public string File => file;
 
-    /// <summary>Whether a file that was read, or a module that was looked for in vain, has been written since.</summary>
+    /// <summary>Whether a file that was read, or a module that was not found, has been written since.</summary>
     public bool HasChanged => _files.Any(known => StampOf(known.Key) != known.Value);
 
     /// <summary>Returns the body of a deploy request.</summary>

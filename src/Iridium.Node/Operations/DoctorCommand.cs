@@ -128,7 +128,7 @@ internal sealed class DoctorCommand(NodeSettings settings, Config file, TextWrit
         try
         {
             await socket.ConnectAsync(member.Host!, member.Port!.Value, interrupted).AsTask().WaitAsync(ConnectTimeout, interrupted);
-            Write("warning", "peer", $"{member} answers. Only nodes with the system name {member.System} can join it, and the tool's is {NodeApplication.SystemName}");
+            Write("warning", "peer", $"{member} replies. Only nodes with the system name {member.System} can join it, and the tool's is {NodeApplication.SystemName}");
         }
         catch (Exception failure) when (failure is SocketException or TimeoutException)
         {

@@ -22,7 +22,7 @@ internal sealed record BoundsCheckElimination(byte Address, byte Limit, bool Inc
         if (compare >= jump || !graph.IsFusedWithNext(compare)) return null;
         ref Decoded last = ref graph[compare];
         bool taken = graph.FlowOf(jump) == Flow.JumpIf;
-        (byte address, byte limit, bool inclusive)? goesOn = ((Opcode)last.Code, taken) switch
+        (byte address, byte limit, bool inclusive)? continuesWhile = ((Opcode)last.Code, taken) switch
         {
             (Opcode.Lt, true) or (Opcode.Gte, false) => (last.A, last.B, false),
             (Opcode.Lte, true) or (Opcode.Gt, false) => (last.A, last.B, true),
@@ -30,7 +30,7 @@ internal sealed record BoundsCheckElimination(byte Address, byte Limit, bool Inc
             (Opcode.Gte, true) or (Opcode.Lt, false) => (last.B, last.A, true),
             _ => null,
         };
-        if (goesOn is not { } condition || condition.address == condition.limit) return null;
+        if (continuesWhile is not { } condition || condition.address == condition.limit) return null;
         int reach = ReachOf(graph, head, compare, condition.address, condition.limit);
         return reach > 0 ? new(condition.address, condition.limit, condition.inclusive, reach) : null;
     }

@@ -52,8 +52,8 @@ public sealed class HttpModuleTests
             import http
 
             def get(url):
-                answer = http.get(url, {"X-Shop": "tea"})
-                return f"{answer.status} {answer.headers['x-answer']} {answer.text}"
+                response = http.get(url, {"X-Shop": "tea"})
+                return f"{response.status} {response.headers['x-result']} {response.text}"
 
             def send(name, value): return http.request("put", ADDRESS, "body", {name: value}).text
             """.Replace("ADDRESS", $"'http://127.0.0.1:{server.Port}/echo'"), host: host).StartAsync();
@@ -130,7 +130,7 @@ public sealed class HttpModuleTests
             string text = path == "/long" ? new string('x', 1001) : $"{request}";
             string status = path.StartsWith("/to?") ? $"302 Found\r\nLocation: {path[4..]}" : path == "/nothing" ? "404 Not Found" : "200 OK";
             await client.GetStream().WriteAsync(Encoding.Latin1.GetBytes(
-                $"HTTP/1.1 {status}\r\nX-Answer: yes\r\nConnection: close\r\nContent-Length: {text.Length}\r\n\r\n{text}"));
+                $"HTTP/1.1 {status}\r\nX-Result: yes\r\nConnection: close\r\nContent-Length: {text.Length}\r\n\r\n{text}"));
         }
     }
 }

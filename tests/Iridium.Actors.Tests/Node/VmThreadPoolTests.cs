@@ -23,7 +23,7 @@ public sealed class VmThreadPoolTests : IDisposable
     }
 
     [Fact]
-    public void An_overdue_slice_gives_up_its_thread_and_its_turn_and_its_thread_ends_with_it()
+    public void A_long_running_slice_gives_up_its_thread_and_its_turn_and_its_thread_ends_with_it()
     {
         Request(new Account(), programs: 3);
         Slice first = NextStarted();
@@ -41,7 +41,7 @@ public sealed class VmThreadPoolTests : IDisposable
     }
 
     [Fact]
-    public void Each_tenant_leaves_overdue_threads_for_the_next_and_the_node_has_a_limit()
+    public void Each_tenant_leaves_long_running_threads_for_the_next_and_the_node_has_a_limit()
     {
         List<Slice[]> tenants = [];
         while (_turns.CanReplaceThread) tenants.Add(Saturate(new Account()));
@@ -67,14 +67,14 @@ public sealed class VmThreadPoolTests : IDisposable
 
     /// <summary>A snapshot follows a slice, so the program may already have been granted its next turn.</summary>
     [Fact]
-    public void A_turn_that_is_granted_to_an_overdue_program_counts_only_once_it_can_be_used()
+    public void A_turn_that_is_granted_to_a_long_running_program_counts_only_once_it_can_be_used()
     {
         Ticket[] tickets = [.. Enumerable.Range(0, 3).Select(_ => new Ticket(new Account(), () => _granted++))];
-        _turns.BeginOverdue(tickets[0]);
+        _turns.BeginLongRunning(tickets[0]);
         Array.ForEach(tickets, _turns.Request);
         Assert.Equal(2, _granted);
 
-        _turns.EndOverdue(tickets[0]);
+        _turns.EndLongRunning(tickets[0]);
         _turns.Complete(tickets[1], TimeSpan.Zero);
         Assert.Equal(2, _granted);
         _turns.Complete(tickets[0], TimeSpan.Zero);
@@ -106,7 +106,7 @@ public sealed class VmThreadPoolTests : IDisposable
         }
     }
 
-    /// <summary>Starts slices of a tenant and lets each become overdue, until it gets no further turn.</summary>
+    /// <summary>Starts slices of a tenant and lets each become long-running, until it gets no further turn.</summary>
     private Slice[] Saturate(Account tenant)
     {
         List<Slice> slices = [];

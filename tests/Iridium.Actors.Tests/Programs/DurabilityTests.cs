@@ -93,8 +93,8 @@ public sealed class DurabilityTests : IDisposable
             import time
             from host import report
             from iridium import send
-            def arm(): send(ring, time.time() + 3600, after=3600)
-            def ring(due): report(round(time.time() - due, 3))
+            def arm(): send(fire, time.time() + 3600, after=3600)
+            def fire(due): report(round(time.time() - due, 3))
             """);
         await Task.WhenAll(Enumerable.Range(0, Count).Select(key => node.Client.GetProgram("alarm", $"{key}").Call("arm")));
         await TestNode.Until(() => node.Services.Memory.Programs == 0);

@@ -20,8 +20,8 @@ public sealed class TelemetryTests
         IProgramHandle front = await node.DeployAsync("front", """
             from host import trace
             from iridium import instance
-            def ask(): return instance("front", "back").answer()
-            def answer(): return trace()
+            def ask(): return instance("front", "back").reply()
+            def reply(): return trace()
             """);
 
         using (Activity request = new Activity("request") { ActivityTraceFlags = ActivityTraceFlags.Recorded }.Start())
@@ -81,7 +81,7 @@ public sealed class TelemetryTests
     }
 
     [Fact]
-    public async Task A_node_forgets_the_names_of_tenants_that_do_not_exist()
+    public async Task A_node_discards_the_names_of_tenants_that_do_not_exist()
     {
         await using TestNode node = await TestNode.StartAsync(":memory:");
         await (await node.DeployAsync("counter", Sources.Counter, tenant: "acme")).Call("add", 1);

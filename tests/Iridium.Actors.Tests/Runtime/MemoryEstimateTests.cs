@@ -28,7 +28,7 @@ public sealed class MemoryEstimateTests
                 global kept
                 a = b = c = text = kept = "a" * 3_000_000
                 len(text)
-            def forget(unused):
+            def discard(unused):
                 global kept
                 a = b = c = d = e = f = g = kept
                 kept = None
@@ -55,7 +55,7 @@ public sealed class MemoryEstimateTests
         Call("use", 0);
         WeakReference text = Kept();
 
-        Assert.InRange(Call("forget", 0), 0, Large);
+        Assert.InRange(Call("discard", 0), 0, Large);
 
         GC.Collect();
         Assert.False(text.IsAlive);

@@ -20,7 +20,7 @@ internal sealed class SimulatedProgram
     private readonly Dictionary<long, string> _messages = [];
     private readonly SortedDictionary<int, (ProgramStatus Status, int Code, long Fuel)> _exits = [];
     private readonly SortedDictionary<long, string> _failures = [];
-    private readonly HashSet<CallKey> _answered = [];
+    private readonly HashSet<CallKey> _replied = [];
     private readonly Dictionary<string, ProgramVersion> _versions = [];
     private readonly List<Action> _hostCalls = [];
     private readonly List<(long Count, ProgramFailure Failure)> _uncommittedFailures = [];
@@ -156,7 +156,7 @@ internal sealed class SimulatedProgram
 
     private void Activate()
     {
-        Assert.True(Runtime!.Execution.Calls >= _answered.Count, "The replay has not reached a call whose result had left.");
+        Assert.True(Runtime!.Execution.Calls >= _replied.Count, "The replay has not reached a call whose result had left.");
         _isSkipping = _strikes >= StrikesBeforeSkip;
         // What a skipped call had printed is kept only as far as it was stored.
         if (_isSkipping && Runtime!.Execution.Current!.Function is not null) _seen.Length = Math.Max(Store.Output.Length, (int)Runtime.OutputEnd);
@@ -198,7 +198,7 @@ internal sealed class SimulatedProgram
         {
             case ProgramEffect.Respond respond:
                 if (respond is { Response: Returned, To.Request: { Body: Invoke { Function.Length: > 0 } invoke } request })
-                    _answered.Add(CallKey.Of(request.Sender, request.Number, invoke.IdempotencyKey));
+                    _replied.Add(CallKey.Of(request.Sender, request.Number, invoke.IdempotencyKey));
                 _world.Reply(respond.To, respond.Response);
                 break;
             case ProgramEffect.Print print:

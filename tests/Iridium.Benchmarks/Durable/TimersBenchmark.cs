@@ -11,9 +11,9 @@ internal sealed class TimersBenchmark : IBenchmark
         import time
         from iridium import send
 
-        def schedule(due): send(ring, after=due - time.time())
+        def schedule(due): send(fire, after=due - time.time())
 
-        def ring(): print(time.time())
+        def fire(): print(time.time())
         """;
 
     // Longer than the scheduler reads ahead, so that it finds the instances in the store.
@@ -26,10 +26,10 @@ internal sealed class TimersBenchmark : IBenchmark
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
         int count = options.Scaled(2000);
-        var rings = new Rings(count);
+        var firings = new Firings(count);
         using var store = new BenchmarkStore();
         using var node = new BenchmarkNode(
-            iridium => (iridium.Store.Location, iridium.Node.PassivateAfter) = (store.Location, TimeSpan.FromSeconds(1)), output: rings);
+            iridium => (iridium.Store.Location, iridium.Node.PassivateAfter) = (store.Location, TimeSpan.FromSeconds(1)), output: firings);
         node.Client.DeployAsync("alarm", node.Client.Compile(Alarm, "alarm.py")).Wait();
         DateTimeOffset due = DateTimeOffset.UtcNow + TimeSpan.FromSeconds(15) + (count * TimeSpan.FromMilliseconds(5));
         Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = 64 }, async (number, cancellationToken) =>
@@ -40,28 +40,28 @@ internal sealed class TimersBenchmark : IBenchmark
             if (DateTimeOffset.UtcNow > due - MinPassivated) throw new InvalidOperationException("The instances were not passivated in time. Use a smaller scale.");
             Thread.Sleep(100);
         }
-        ICollection<Ring> all = rings.All.WaitAsync(due - DateTimeOffset.UtcNow + TimeSpan.FromMinutes(2)).Result;
-        yield return Duel.Once($"the first of {count} timers runs late by", "s", () => (all.Min(ring => ring.Ran) - due).TotalSeconds, "0.1");
-        yield return Duel.Once($"the first of {count} timers is committed after", "s", () => (all.Min(ring => ring.Committed) - due).TotalSeconds, "");
-        yield return Duel.Once($"the last of {count} timers is committed after", "s", () => (all.Max(ring => ring.Committed) - due).TotalSeconds, "3");
+        ICollection<Firing> all = firings.All.WaitAsync(due - DateTimeOffset.UtcNow + TimeSpan.FromMinutes(2)).Result;
+        yield return Duel.Once($"the first of {count} timers runs late by", "s", () => (all.Min(firing => firing.Ran) - due).TotalSeconds, "0.1");
+        yield return Duel.Once($"the first of {count} timers is committed after", "s", () => (all.Min(firing => firing.Committed) - due).TotalSeconds, "");
+        yield return Duel.Once($"the last of {count} timers is committed after", "s", () => (all.Max(firing => firing.Committed) - due).TotalSeconds, "3");
     }
 
     /// <param name="Ran">The time that the timer's function saw.</param>
-    private sealed record Ring(DateTimeOffset Ran, DateTimeOffset Committed);
+    private sealed record Firing(DateTimeOffset Ran, DateTimeOffset Committed);
 
     /// <summary>Records when each instance's output leaves the node, which is after its timer's call has been committed.</summary>
-    private sealed class Rings(int count) : IProgramOutputSink
+    private sealed class Firings(int count) : IProgramOutputSink
     {
-        private readonly ConcurrentDictionary<ProgramId, Ring> _times = new();
-        private readonly TaskCompletionSource<ICollection<Ring>> _all = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly ConcurrentDictionary<ProgramId, Firing> _times = new();
+        private readonly TaskCompletionSource<ICollection<Firing>> _all = new(TaskCreationOptions.RunContinuationsAsynchronously);
         private int _received;
 
-        public Task<ICollection<Ring>> All => _all.Task;
+        public Task<ICollection<Firing>> All => _all.Task;
 
         public void Write(ProgramId program, OutputChunk chunk)
         {
-            var ring = new Ring(DateTimeOffset.UnixEpoch.AddSeconds(double.Parse(chunk.Text, CultureInfo.InvariantCulture)), DateTimeOffset.UtcNow);
-            if (_times.TryAdd(program, ring) && Interlocked.Increment(ref _received) == count) _all.SetResult(_times.Values);
+            var firing = new Firing(DateTimeOffset.UnixEpoch.AddSeconds(double.Parse(chunk.Text, CultureInfo.InvariantCulture)), DateTimeOffset.UtcNow);
+            if (_times.TryAdd(program, firing) && Interlocked.Increment(ref _received) == count) _all.SetResult(_times.Values);
         }
     }
 }

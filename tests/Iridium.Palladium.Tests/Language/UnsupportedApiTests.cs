@@ -13,7 +13,7 @@ public sealed class UnsupportedApiTests
     [Fact]
     public void The_table_has_all_members_and_keywords_that_are_missing_and_no_others()
     {
-        var program = new StringBuilder(File.ReadAllText(Stored("gaps.py")));
+        var program = new StringBuilder(File.ReadAllText(Stored("unsupported.py")));
         foreach (string module in Modules()) program.Append($"import {module}\n[{module}]\n");
         // Nothing is rejected inside a try statement.
         program.Append("try:\n");

@@ -26,18 +26,18 @@ except ImportError as error:
     print(error)
 
 
-class Answer:
+class Returns:
     """A descriptor in the place of a special method."""
     def __init__(self, value): self.value = value
     def __get__(self, instance, owner): return lambda *arguments: self.value if instance is not None else 1 / 0
 
 
-def answering(name, value, *bases): return type("Own", bases, {f"__{name}__": Answer(value)})()
+def returning(name, value, *bases): return type("Own", bases, {f"__{name}__": Returns(value)})()
 
 
-two = answering("index", 2)
-print(format(answering("format", "a")), math.floor(answering("floor", 1)), dir(answering("dir", "ba")), complex(1, two))
-print(answering("getattribute", 3).any, int(answering("int", 4, str)), len(answering("len", two)), bytes(two), bytes([two]))
+two = returning("index", 2)
+print(format(returning("format", "a")), math.floor(returning("floor", 1)), dir(returning("dir", "ba")), complex(1, two))
+print(returning("getattribute", 3).any, int(returning("int", 4, str)), len(returning("len", two)), bytes(two), bytes([two]))
 print(range(2**70)[5::2**68], range(2**70).index(5), slice(None, None, 2**70).indices(two), round(1.5, 2**70),
       str(errors="strict"))
 print(repr("\U00014000"), ascii("\u1c89".lower()), unicodedata.category("\u1c89"), "\U00010d40".isdigit())

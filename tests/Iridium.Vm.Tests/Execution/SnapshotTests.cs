@@ -16,7 +16,7 @@ public sealed class SnapshotTests
     /// <summary>The machine is snapshotted and restored after each instruction, so any state that a snapshot loses changes the result.</summary>
     [Theory]
     [MemberData(nameof(Names))]
-    public void A_program_survives_being_saved_after_every_instruction(string name)
+    public void A_program_survives_a_snapshot_after_every_instruction(string name)
     {
         GoldenProgram program = GoldenProgram.All.Single(candidate => candidate.Name == name);
         VerifiedImage image = program.Assemble();
@@ -62,10 +62,10 @@ public sealed class SnapshotTests
 
     private static Machine Through(Machine machine, VerifiedImage image, Limits limits)
     {
-        byte[] saved = Snapshot.Take(machine);
-        RestoreResult restored = Snapshot.Restore(saved, image, limits);
+        byte[] snapshot = Snapshot.Take(machine);
+        RestoreResult restored = Snapshot.Restore(snapshot, image, limits);
         Assert.True(restored.Succeeded, restored.ToText());
-        Assert.Equal(saved, Snapshot.Take(restored.Machine));
+        Assert.Equal(snapshot, Snapshot.Take(restored.Machine));
         Assert.Equal(machine.Id, restored.Machine.Id);
         Assert.Equal(machine.State with { FuelUsed = 0 }, restored.Machine.State);
         Assert.Equal(machine.PendingRequest, restored.Machine.PendingRequest);
@@ -74,7 +74,7 @@ public sealed class SnapshotTests
 
     private static readonly VerifiedImage Image = VerifiedImage.FromCode([0, 0, 0, 7, 44, 0, 0, 0, 43, 0, 0, 0]);
 
-    private static byte[] Saved()
+    private static byte[] TakeSnapshot()
     {
         var machine = new Machine(Image);
         Interpreter.Instance.Run(machine, 100, []);
@@ -91,18 +91,18 @@ public sealed class SnapshotTests
     [Fact]
     public void An_invalid_snapshot_has_a_named_error()
     {
-        byte[] saved = Saved();
-        Assert.Equal(SnapshotError.None, RejectOf(saved));
+        byte[] snapshot = TakeSnapshot();
+        Assert.Equal(SnapshotError.None, RejectOf(snapshot));
         Assert.Equal(SnapshotError.Magic, RejectOf([]));
-        Assert.Equal(SnapshotError.Length, RejectOf(saved[..100]));
-        Assert.Equal(SnapshotError.Checksum, RejectOf(saved[..^1]));
-        Assert.Equal(SnapshotError.Checksum, RejectOf([.. saved, 0]));
-        Assert.Equal(SnapshotError.Program, RejectOf(saved, VerifiedImage.FromCode([5, 0, 0, 0])));
-        Assert.Equal(SnapshotError.Limits, RejectOf(saved, limits: Limits.Default with { StackSlots = 0 }));
+        Assert.Equal(SnapshotError.Length, RejectOf(snapshot[..100]));
+        Assert.Equal(SnapshotError.Checksum, RejectOf(snapshot[..^1]));
+        Assert.Equal(SnapshotError.Checksum, RejectOf([.. snapshot, 0]));
+        Assert.Equal(SnapshotError.Program, RejectOf(snapshot, VerifiedImage.FromCode([5, 0, 0, 0])));
+        Assert.Equal(SnapshotError.Limits, RejectOf(snapshot, limits: Limits.Default with { StackSlots = 0 }));
         Assert.Equal(SnapshotError.None,
-            RejectOf(saved, limits: Limits.Default with { StackSlots = 1, HeapBytes = 64 }));
-        Assert.Equal(SnapshotError.Limits, RejectOf(saved, limits: Limits.Default with { HeapBytes = 63 }));
-        byte[] newer = [.. saved];
+            RejectOf(snapshot, limits: Limits.Default with { StackSlots = 1, HeapBytes = 64 }));
+        Assert.Equal(SnapshotError.Limits, RejectOf(snapshot, limits: Limits.Default with { HeapBytes = 63 }));
+        byte[] newer = [.. snapshot];
         newer[4]++;
         Assert.Equal(SnapshotError.Version, RejectOf(newer));
     }
@@ -110,10 +110,10 @@ public sealed class SnapshotTests
     [Fact]
     public void Every_changed_bit_is_noticed()
     {
-        byte[] saved = Saved();
-        for (int bit = 0; bit < saved.Length * 8; bit++)
+        byte[] snapshot = TakeSnapshot();
+        for (int bit = 0; bit < snapshot.Length * 8; bit++)
         {
-            byte[] changed = [.. saved];
+            byte[] changed = [.. snapshot];
             changed[bit / 8] ^= (byte)(1 << (bit % 8));
             Assert.NotEqual(SnapshotError.None, RejectOf(changed));
         }

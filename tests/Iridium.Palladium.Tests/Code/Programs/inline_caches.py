@@ -1,4 +1,4 @@
-# Each helper is one instruction with one cache. It is warmed before every change, so a stale cache would print the old answer.
+# Each helper is one instruction with one cache. It is warmed before every change, so a stale cache would print the old result.
 import math
 from collections import namedtuple
 

@@ -1,4 +1,4 @@
-# Every way out of a block, and what happens on the way.
+# Every way to exit a block, and the cleanup that each runs.
 class Room:
     def __init__(self, name, keeps=False): self.name, self.keeps = name, keeps
 

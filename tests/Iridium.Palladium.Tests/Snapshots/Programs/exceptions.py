@@ -1,4 +1,4 @@
-"""Exceptions under way, with finally, with and chains."""
+"""Exceptions in flight, with finally, with and chains."""
 
 
 class Door:

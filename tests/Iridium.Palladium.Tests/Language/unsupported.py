@@ -5,7 +5,7 @@ there, methods = set(), {}
 hasattr(None, "gi_frame"), hasattr(None, "cr_frame")
 
 
-def refuses(function, keyword):
+def rejects(function, keyword):
     """Keywords are looked at in their order, and before anything is done: the second keeps the function from running."""
     try:
         function(**{keyword: None, "unknown": None})
@@ -28,7 +28,7 @@ def compare(owner, make, members):
         name, _, keywords = member.rstrip(")").partition("(")
         if hasattr(sample, name):
             there.add(name)
-            missing += [f"{name}({one}=)" for one in keywords.split(",") if one and refuses(getattr(sample, name), one)]
+            missing += [f"{name}({one}=)" for one in keywords.split(",") if one and rejects(getattr(sample, name), one)]
         else:
             missing.append(name)
             # One plain word may well be the name of something else.
