@@ -23,7 +23,7 @@ internal static class Constants
         _ => throw new ArgumentException($"{value.GetType()} is not a valid constant type.", nameof(value)),
     };
 
-    /// <summary>Evaluates a literal, a signed number, or a tuple of those.</summary>
+    /// <summary>Evaluates a literal, a signed number, short arithmetic on integers, or a tuple of those.</summary>
     public static bool TryEvaluate(Expression expression, out Value value)
     {
         value = default;
@@ -34,6 +34,9 @@ internal static class Constants
                 return true;
             case Expression.Unary { Operator: "-", Operand: Expression.Constant { Value: not (null or bool) } operand }:
                 return TryNegate(operand.Value, out value);
+            case Expression.Binary or Expression.Unary when Fold(expression, depth: 0) is { } number:
+                value = Value.Of(number);
+                return true;
             case Expression.Tuple tuple when TryEvaluate(tuple.Items, out Value[]? items):
                 value = new TupleObject(items);
                 return true;
@@ -60,6 +63,28 @@ internal static class Constants
         }
         values = found;
         return true;
+    }
+
+    /// <summary>Computes constants such as <c>2 ** 32 - 1</c>. Returns null for anything long, large, or not an integer.</summary>
+    private static BigInteger? Fold(Expression expression, int depth)
+    {
+        const int maxDepth = 4, maxBits = 128;
+        if (expression is Expression.Constant { Value: long literal }) return literal;
+        if (depth == maxDepth) return null;
+        if (expression is Expression.Unary { Operator: "-" } negation) return -Fold(negation.Operand, depth + 1);
+        if (expression is not Expression.Binary binary || Fold(binary.Right, depth + 1) is not { } right || Fold(binary.Left, depth + 1) is not { } left)
+            return null;
+        BigInteger? result = binary.Operator switch
+        {
+            "+" => left + right,
+            "-" => left - right,
+            "*" => left * right,
+            "|" => left | right,
+            "<<" when right >= 0 && right <= maxBits => left << (int)right,
+            "**" when right >= 0 && right * left.GetBitLength() <= 2 * maxBits && right <= maxBits => BigInteger.Pow(left, (int)right),
+            _ => null,
+        };
+        return result?.GetBitLength() <= maxBits ? result : null;
     }
 
     private static bool TryNegate(object? operand, out Value value)

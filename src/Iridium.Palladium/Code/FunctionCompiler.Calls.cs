@@ -19,7 +19,7 @@ internal sealed partial class FunctionCompiler
             argument => argument.Kind is ArgumentKind.Positional or ArgumentKind.Keyword);
         if (IsSuperWithoutArguments(call)) CallSuper(call, callee);
         else if (plain && call.Function is Expression.Attribute method) CallMethod(call, method, callee);
-        else if (!TryCallLength(call, callee))
+        else if (!TryCallLength(call, callee) && !TryReduce(call, callee))
         {
             Evaluate(call.Function, callee);
             if (plain) CallPlain(call.Arguments, call.Span, callee);

@@ -6,39 +6,71 @@ using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Code;
 
-/// <summary>Comprehensions run in the enclosing frame. Generator expressions are functions.</summary>
+/// <summary>Comprehensions run in the enclosing frame. Generator expressions are functions, except for <see cref="InlineGenerators"/>.</summary>
 internal sealed partial class FunctionCompiler
 {
     private const string GeneratorParameter = ".0";
 
     private void EvaluateComprehension(Expression.Comprehension comprehension, int target)
     {
-        if (comprehension.Kind == ComprehensionKind.Generator)
-        {
-            EvaluateGenerator(comprehension, target);
-            return;
-        }
+        if (_module.Names[comprehension].Kind == ScopeKind.Generator) EvaluateGenerator(comprehension, target);
+        else Collect(comprehension, comprehension.Kind, comprehension.Element, comprehension.Value, target);
+    }
+
+    /// <summary>Builds a set or a dict, or a list for any other kind.</summary>
+    private void Collect(Expression.Comprehension comprehension, ComprehensionKind kind, Expression element, Expression? value, int target)
+    {
         int collected = Scratch(target);
-        Opcode empty = comprehension.Kind switch
+        (Opcode empty, Opcode add) = kind switch
         {
-            ComprehensionKind.List => Opcode.List,
-            ComprehensionKind.Set => Opcode.Set,
-            _ => Opcode.Dict,
+            ComprehensionKind.Set => (Opcode.Set, Opcode.Setadd),
+            ComprehensionKind.Dict => (Opcode.Dict, Opcode.Dictset),
+            _ => (Opcode.List, Opcode.Append),
         };
-        int iterator = Temporary();
-        EvaluateIterator(comprehension.Clauses[0], iterator);
+        int iterator = OpenIterator(comprehension);
         Emit(empty, collected, collected, d: 0);
+        WriteInline(comprehension, iterator, () =>
+        {
+            int first = Operand(element);
+            int second = value is null ? 0 : Operand(value);
+            At(element.Span);
+            Emit(add, collected, first, second);
+        });
+        Move(target, collected);
+    }
+
+    /// <summary>Emits the loops of a comprehension in this frame.</summary>
+    private void WriteInline(Expression.Comprehension comprehension, int iterator, Action writeElement)
+    {
         RegisterSet before = _bound;
         Scope outer = EnterInline(_module.Names[comprehension]);
-        WriteClause(comprehension, 0, iterator, collected);
+        bool isGenerator = comprehension.Kind == ComprehensionKind.Generator;
+        if (isGenerator) Open(new ControlBlock.Guard());
+        WriteClause(comprehension, 0, iterator, writeElement);
+        if (isGenerator) CloseGenerator(exception: iterator);
         _scope = outer;
         _bound = before;
-        Move(target, collected);
+    }
+
+    /// <summary>A StopIteration that leaves a generator becomes a RuntimeError.</summary>
+    private void CloseGenerator(int exception)
+    {
+        CodeLabel raised = _code.NewLabel();
+        CodeLabel end = _code.NewLabel();
+        Close(raised, exception);
+        Jump(end);
+        _code.Mark(raised);
+        CallPrelude("leave_generator", exception, exception);
+        Emit(Opcode.Reraise, exception);
+        // Never reached, but the verifier takes RERAISE to continue.
+        Emit(Opcode.Return, exception);
+        _code.Mark(end);
     }
 
     private void EvaluateIterator(ComprehensionClause clause, int iterator)
     {
-        Evaluate(clause.Iterable, iterator);
+        // A list that only the loop can see need not be built.
+        Evaluate(clause is { IsAsync: false, Iterable: Expression.List list } ? new Expression.Tuple(list.Items, list.Span) : clause.Iterable, iterator);
         At(clause.Iterable.Span);
         if (clause.IsAsync) CallSpecial("__aiter__", iterator, iterator);
         else Emit(Opcode.Iter, iterator, iterator);
@@ -48,8 +80,8 @@ internal sealed partial class FunctionCompiler
     /// <param name="comprehension">The comprehension.</param>
     /// <param name="number">The index of the clause.</param>
     /// <param name="iterator">The register with the clause's iterator.</param>
-    /// <param name="collected">The register with the collection being built, or -1 in a generator.</param>
-    private void WriteClause(Expression.Comprehension comprehension, int number, int iterator, int collected)
+    /// <param name="writeElement">Emits the body of the innermost loop.</param>
+    private void WriteClause(Expression.Comprehension comprehension, int number, int iterator, Action writeElement)
     {
         ComprehensionClause clause = comprehension.Clauses[number];
         int top = _top;
@@ -61,26 +93,19 @@ internal sealed partial class FunctionCompiler
         {
             int inner = Temporary();
             EvaluateIterator(comprehension.Clauses[number + 1], inner);
-            WriteClause(comprehension, number + 1, inner, collected);
+            WriteClause(comprehension, number + 1, inner, writeElement);
         }
-        else WriteElement(comprehension, collected);
+        else writeElement();
         Jump(next);
         _code.Mark(end);
         _top = top;
     }
 
-    private void WriteElement(Expression.Comprehension comprehension, int collected)
+    private void YieldElement(Expression element)
     {
-        int element = Operand(comprehension.Element);
-        int value = comprehension.Value is null ? 0 : Operand(comprehension.Value);
-        At(comprehension.Element.Span);
-        switch (comprehension.Kind)
-        {
-            case ComprehensionKind.List: Emit(Opcode.Append, collected, element); break;
-            case ComprehensionKind.Set: Emit(Opcode.Setadd, collected, element); break;
-            case ComprehensionKind.Dict: Emit(Opcode.Dictset, collected, element, value); break;
-            case ComprehensionKind.Generator: Emit(Opcode.Yield, Temporary(), element); break;
-        }
+        int value = Operand(element);
+        At(element.Span);
+        Emit(Opcode.Yield, Temporary(), value);
     }
 
     private void EvaluateGenerator(Expression.Comprehension comprehension, int target)
@@ -97,7 +122,7 @@ internal sealed partial class FunctionCompiler
         var frame = new FrameCode { Parameters = [GeneratorParameter], Positional = 1, Captures = CapturesOf(scope) };
         _module.Pending.Enqueue(() => compiler.WriteFunction(frame, () =>
         {
-            compiler.WriteClause(comprehension, 0, iterator: 0, collected: -1);
+            compiler.WriteClause(comprehension, 0, iterator: 0, () => compiler.YieldElement(comprehension.Element));
             compiler.ReturnNone();
         }));
     }

@@ -29,7 +29,7 @@ internal sealed partial class FunctionCompiler
         int top = _top;
         switch (expression)
         {
-            case Expression.Constant or Expression.Tuple or Expression.Unary
+            case Expression.Constant or Expression.Tuple or Expression.Unary or Expression.Binary
                 when Constants.TryEvaluate(expression, out Value value):
                 LoadConstant(value, target);
                 break;
@@ -275,6 +275,7 @@ internal sealed partial class FunctionCompiler
     /// </summary>
     private void Compare(Expression.Comparison comparison, int target, CodeLabel end)
     {
+        if (TrySearchConstantSet(comparison, target)) return;
         int left = Operand(comparison.First);
         RegisterSet before = default;
         for (int i = 0; i < comparison.Steps.Length; i++)
@@ -290,19 +291,26 @@ internal sealed partial class FunctionCompiler
         _bound = before;
     }
 
-    /// <summary>A constant list or set that is only searched need not be rebuilt each time.</summary>
-    private int ComparisonOperand(ComparisonStep step, bool isAlone)
-    {
+    /// <summary>A list that is only searched need not be built.</summary>
+    private int ComparisonOperand(ComparisonStep step, bool isAlone) =>
         // In a chain the list is also the left side of the next comparison.
-        bool search = isAlone && step.Operator is "in" or "not in";
-        if (search && step.Right is Expression.List list &&
-            Constants.TryEvaluate(new Expression.Tuple(list.Items, list.Span), out Value items))
-        {
-            int register = Temporary();
-            LoadConstant(items, register);
-            return register;
-        }
-        return Operand(step.Right);
+        Operand(isAlone && step is { Operator: "in" or "not in", Right: Expression.List list } ? new Expression.Tuple(list.Items, list.Span) : step.Right);
+
+    /// <summary>A set cannot be a constant, because each program hashes strings differently. Its members can.</summary>
+    private bool TrySearchConstantSet(Expression.Comparison comparison, int target)
+    {
+        if (comparison.Steps is not [{ Operator: "in" or "not in", Right: Expression.Set set } step]
+            || !set.Items.All(item => item is Expression.Constant { Value: string or long }))
+            return false;
+        int callee = Temporaries(3);
+        Emit(Opcode.Prelude, callee, d: StringConstant("_is_among"));
+        Evaluate(comparison.First, callee + 1);
+        Evaluate(new Expression.Tuple(set.Items, set.Span), callee + 2);
+        At(comparison.Span);
+        Emit(Opcode.Callv, callee, 2, 0, -1);
+        if (step.Operator == "in") Move(target, callee);
+        else Emit(Opcode.Notv, target, callee);
+        return true;
     }
 
     /// <summary>Emits a jump that is taken if the condition has the given truth value.</summary>

@@ -64,7 +64,7 @@ internal sealed partial class FunctionCompiler
     {
         if (call is not { Function: Expression.Name { Id: "len" }, Arguments: [{ Kind: ArgumentKind.Positional, Value: Expression.Name text }] }
             || !IsAccumulator(text.Id) || _scope.Kind is ScopeKind.Class || _scope.Find("len") is not null
-            || (_module.Names.Module.UseOf("len") & NameUse.Bound) != 0 || _module.Module.HasStarImport)
+            || (_module.Names.Module.UseOf("len") & NameUse.Bound) != 0 || _module.Names.HasStarImport)
             return false;
         Emit(Opcode.Prelude, callee, d: StringConstant("len"));
         int argument = Temporary();

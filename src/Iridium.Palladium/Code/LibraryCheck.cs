@@ -264,7 +264,7 @@ internal sealed class LibraryCheck
         if (source is { IsLibrary: true, Name: "sys" }) return name == "argv" || source.Names.Binding.Contains(name);
         // A module with errors already reports enough, and one with __getattr__ can have any attribute.
         if (source.Errors.Count > 0 || source.Names.Module.UseOf("__getattr__") != NameUse.None) return true;
-        return (source.Names.Module.UseOf(name) & NameUse.Bound) != 0 || source.HasStarImport
+        return (source.Names.Module.UseOf(name) & NameUse.Bound) != 0 || source.Names.HasStarImport
             || !source.IsLibrary && (source.Names.WholeNames.Contains("globals") || source.Names.Globals.Contains(name));
     }
 

@@ -21,7 +21,7 @@ internal static class NameCheck
     public static ImmutableArray<SourceError> Run(SourceModule module)
     {
         NameTable names = module.Names;
-        if (module.HasStarImport || module.Errors.Count > 0 || DynamicNameSources.Any(maker => names.Reads.Any(read => read.Name == maker))) return [];
+        if (names.HasStarImport || module.Errors.Count > 0 || DynamicNameSources.Any(maker => names.Reads.Any(read => read.Name == maker))) return [];
         HashSet<string> bound =
         [
             .. names.Scopes.SelectMany(scope => scope.Uses.Where(use =>

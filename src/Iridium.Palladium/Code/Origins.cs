@@ -20,7 +20,7 @@ internal sealed class Origins(SourceModule module, Func<string, bool> isOfLibrar
     private readonly Dictionary<string, List<FoundBinding>> _bindings = ByName(module.Names.Bindings);
     private readonly Dictionary<string, ILookup<object, FoundBinding>> _variables = [];
     private readonly Dictionary<object, string?> _known = [];
-    private readonly bool _hasStarImport = module.HasStarImport;
+    private readonly bool _hasStarImport = module.Names.HasStarImport;
 
     /// <summary>Whether instances belong to subclasses, which can have more members.</summary>
     public static bool IsAbstract(string origin) =>

@@ -34,7 +34,7 @@ internal sealed class PromptCompiler
     {
         // Pad with empty lines so that positions are relative to the whole session.
         int before = _text.Count(letter => letter == '\n');
-        SourceModule main = SourceModule.Read(ProgramCompiler.MainModule, new SourceText(new string('\n', before) + text, File));
+        SourceModule main = SourceModule.Read(ProgramCompiler.MainModule, new SourceText(new string('\n', before) + text, File), sharesGlobals: true);
         if (main.Errors.Count == 0) Check(main);
         errors = [.. main.Errors.Sorted()];
         if (!errors.IsEmpty) return null;

@@ -43,12 +43,8 @@ internal sealed class SourceModule
     /// <summary>Whether the host implements the module's functions.</summary>
     public bool IsHostProvided { get; init; }
 
-    /// <summary>Whether the module has a star import, so that it also has another module's names.</summary>
-    public bool HasStarImport =>
-        Names.Imports.Any(import => import.Statement is Statement.ImportFrom { Names.IsEmpty: true });
-
     public static SourceModule Read(
-        string name, SourceText source, bool isPackage = false, bool isOfLibrary = false, ProgramShape? shape = null)
+        string name, SourceText source, bool isPackage = false, bool isOfLibrary = false, ProgramShape? shape = null, bool sharesGlobals = false)
     {
         var errors = new ErrorList(source);
         Module tree = Parser.Parse(errors);
@@ -56,7 +52,7 @@ internal sealed class SourceModule
             tree = WithBuiltIns(tree, GroupModule, "BaseExceptionGroup", "ExceptionGroup");
         if (shape is not null) tree = ShapedModule.Of(tree, shape);
         // After syntax errors, only the module's imports can be determined reliably.
-        NameTable names = NameTable.Build(tree, errors.Count == 0 ? errors : new ErrorList(source), isOfLibrary);
+        NameTable names = NameTable.Build(tree, errors.Count == 0 ? errors : new ErrorList(source), isOfLibrary, sharesGlobals);
         return new SourceModule(name, tree, names, errors) { IsPackage = isPackage, IsLibrary = isOfLibrary };
     }
 

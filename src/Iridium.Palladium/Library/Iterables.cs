@@ -45,6 +45,21 @@ internal static class Iterables
         return true;
     }
 
+    /// <summary>Like <see cref="TryTake"/>, for a caller that wants a new list. Returns null where that returns false.</summary>
+    public static ListObject? TryMakeList(ref NativeCall call, Value source)
+    {
+        if (source.Ref is not (IteratorObject or NativeIterator { IsPlain: true, Class.IsBuiltIn: true } or string))
+            return TryTake(ref call, source, out ReadOnlySpan<Value> items) ? new ListObject(call.Meter, items) : null;
+        Value iterator = call.Machine.TryIterate(source);
+        var list = new ListObject(call.Meter, 8);
+        while (call.Machine.TryNext(iterator, out Value item))
+        {
+            call.Work(1);
+            list.Add(call.Meter, item);
+        }
+        return call.Machine.Outcome == NativeOutcome.Nothing ? list : null;
+    }
+
     /// <summary>Gets an iterator that needs no user code, for native functions that take one item at a time.</summary>
     public static bool TryOpen(ref NativeCall call, Value source, out Value iterator)
     {

@@ -24,7 +24,10 @@ internal static class Sorting
         meter.Work((long)items.Length * BitOperations.Log2((uint)items.Length) / 2);
         // Where a NaN ends up depends on the order of the comparisons, and the prelude has CPython's.
         if (!raises && HasNaN(keys)) return false;
-        Entry[] entries = meter.Scratch<Entry>(items.Length);
+        // Finding this out by an exception would take longer than a short sort.
+        if (keys[0].Object is { Class: { HasUserOrdering: true, GeneratedMethods.Less: null } }) return false;
+        Span<Entry> entries = items.Length <= ShortRun ? stackalloc Entry[ShortRun] : meter.Scratch<Entry>(items.Length);
+        entries = entries[..items.Length];
         SortRank.Kind kind = SortRank.KindOf(keys, out bool isExact);
         for (int index = 0; index < entries.Length; index++)
         {
@@ -33,7 +36,10 @@ internal static class Sorting
         }
         try
         {
-            Permute(items, Merge(meter, entries, new Order(meter, isExact ? default : keys, isReversed)));
+            var order = new Order(meter, isExact ? default : keys, isReversed);
+            if (entries.Length <= ShortRun) ExtendRun(entries, 0, order);
+            else Merge(meter, entries, order);
+            Permute(items, entries);
             return true;
         }
         catch (Exception other) when (other is ProgramNeededException || other is ProgramError && !raises)
@@ -51,7 +57,7 @@ internal static class Sorting
         return false;
     }
 
-    private static void Permute(Span<Value> items, Entry[] sorted)
+    private static void Permute(Span<Value> items, Span<Entry> sorted)
     {
         // Each cycle of the permutation is followed in place, which saves a copy of the items.
         for (int first = 0; first < items.Length; first++)
@@ -66,7 +72,7 @@ internal static class Sorting
     }
 
     /// <summary>Merges adjacent sorted runs until one remains.</summary>
-    private static Entry[] Merge(Meter meter, Entry[] entries, in Order order)
+    private static void Merge(Meter meter, Span<Entry> entries, in Order order)
     {
         var ends = new MeteredList<int>(meter);
         for (int start = 0; start < entries.Length;)
@@ -74,8 +80,8 @@ internal static class Sorting
             start = ExtendRun(entries, start, order);
             ends.Add(start);
         }
-        Entry[] from = entries;
-        Entry[] to = ends.Count > 1 ? meter.Scratch<Entry>(entries.Length) : entries;
+        Span<Entry> from = entries;
+        Span<Entry> to = ends.Count > 1 ? meter.Scratch<Entry>(entries.Length) : entries;
         while (ends.Count > 1)
         {
             int start = 0;
@@ -84,17 +90,19 @@ internal static class Sorting
             {
                 int middle = ends[run];
                 int end = run + 1 < ends.Count ? ends[run + 1] : middle;
-                Merge(from.AsSpan(start, middle - start), from.AsSpan(middle, end - middle), to.AsSpan(start), order);
+                Merge(from[start..middle], from[middle..end], to[start..], order);
                 ends[kept++] = start = end;
             }
             ends.Truncate(kept);
-            (from, to) = (to, from);
+            Span<Entry> merged = to;
+            to = from;
+            from = merged;
         }
-        return from;
+        if (from != entries) from.CopyTo(entries);
     }
 
     /// <returns>The end of the sorted run that starts at an index. A short run is extended.</returns>
-    private static int ExtendRun(Entry[] entries, int start, in Order order)
+    private static int ExtendRun(Span<Entry> entries, int start, in Order order)
     {
         int end = start + 1;
         if (end == entries.Length) return end;
@@ -102,7 +110,7 @@ internal static class Sorting
         {
             do end++;
             while (end < entries.Length && order.IsLess(entries[end], entries[end - 1]));
-            entries.AsSpan(start..end).Reverse();
+            entries[start..end].Reverse();
         }
         else
         {
@@ -112,17 +120,25 @@ internal static class Sorting
         for (int last = Math.Min(start + ShortRun, entries.Length); end < last; end++)
         {
             Entry entry = entries[end];
-            int low = start;
-            for (int high = end; low < high;)
-            {
-                int middle = (low + high) / 2;
-                if (order.IsLess(entry, entries[middle])) high = middle;
-                else low = middle + 1;
-            }
-            for (int place = end; place > low; place--) entries[place] = entries[place - 1];
-            entries[low] = entry;
+            int place = end;
+            // Ranks are compared so quickly that a linear search beats a binary one, whose branches cannot be predicted.
+            for (; place > start && entry.Rank < entries[place - 1].Rank; place--) entries[place] = entries[place - 1];
+            if (place > start && entry.Rank == entries[place - 1].Rank && !order.IsByRank)
+                for (int low = FindAmongEqualRanks(entries[..place], start, entry, order); place > low; place--) entries[place] = entries[place - 1];
+            entries[place] = entry;
         }
         return end;
+    }
+
+    private static int FindAmongEqualRanks(ReadOnlySpan<Entry> sorted, int low, Entry entry, in Order order)
+    {
+        for (int high = sorted.Length; low < high;)
+        {
+            int middle = (low + high) / 2;
+            if (order.IsLess(entry, sorted[middle])) high = middle;
+            else low = middle + 1;
+        }
+        return low;
     }
 
     private static void Merge(
@@ -157,6 +173,8 @@ internal static class Sorting
     private readonly ref struct Order(Meter meter, ReadOnlySpan<Value> keys, bool isReversed)
     {
         private readonly ReadOnlySpan<Value> _keys = keys;
+
+        public bool IsByRank => _keys.IsEmpty;
 
         /// <summary>Whether the first entry must come before the second one.</summary>
         [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -121,7 +121,8 @@ public sealed class StandardLibrary : ILibrary
     private static ClassObject[] Iterators() =>
     [
         EnumerateIterator.Type, ZipIterator.Type, MapIterator.Type, LazyTypes.Filter, LazyTypes.Reversed,
-        DequeIterator.Type, RegexTask.Type, ChainIterator.Type, SliceIterator.Type, PairwiseIterator.Type, .. ChoiceIterator.Types,
+        DequeIterator.Type, RegexTask.Type, ChainIterator.Type, SliceIterator.Type, PairwiseIterator.Type, CountIterator.Type,
+        RepeatIterator.Type, .. ChoiceIterator.Types,
     ];
 
     private static void Add(Dictionary<ClassObject, Dictionary<string, Value>> members, ClassObject type, MemberTable table)

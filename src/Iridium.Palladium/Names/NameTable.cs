@@ -24,6 +24,9 @@ internal sealed class NameTable
     /// <summary>The imports in source order.</summary>
     public List<FoundImport> Imports { get; } = [];
 
+    /// <summary>Whether the module has a star import, so that it also has another module's names.</summary>
+    public bool HasStarImport => Imports.Any(import => import.Statement is Statement.ImportFrom { Names.IsEmpty: true });
+
     public List<TopLevelStatement> TopLevel { get; } = [];
 
     /// <summary>Calls of names, and attribute accesses on names.</summary>
@@ -95,10 +98,15 @@ internal sealed class NameTable
         WholeNames.Contains(name) ? null : _membersOf.GetValueOrDefault(name) ?? [];
 
     /// <summary>Builds the scopes of a tree and reports name errors.</summary>
-    public static NameTable Build(Module module, ErrorList errors, bool isOfLibrary = false)
+    /// <param name="module">The tree.</param>
+    /// <param name="errors">Receives the errors.</param>
+    /// <param name="isOfLibrary">Whether the module is part of the library.</param>
+    /// <param name="sharesGlobals">Whether other code binds its variables too, as in a REPL or a query.</param>
+    public static NameTable Build(Module module, ErrorList errors, bool isOfLibrary = false, bool sharesGlobals = false)
     {
         var table = new NameTable(new Scope(ScopeKind.Module, "<module>", null, null), new Guards(errors.Source));
         new NameCollector(table, errors, isOfLibrary).Collect(module);
+        if (!sharesGlobals && errors.Count == 0) InlineGenerators.Apply(table);
         foreach (Scope scope in table.Scopes) NameResolver.Bind(scope);
         foreach (Scope scope in table.Scopes) NameResolver.Resolve(scope, errors);
         return table;

@@ -16,8 +16,8 @@ internal enum ScopeKind
     Generator,
 
     /// <summary>
-    /// A list, set or dict comprehension, or a type parameter list. It runs in the enclosing frame but has its own
-    /// variables.
+    /// A list, set or dict comprehension, a generator expression that is consumed at once, or a type parameter list. It runs in the
+    /// enclosing frame but has its own variables.
     /// </summary>
     Inline,
 }
@@ -68,13 +68,12 @@ internal sealed class Scope
         Name = name;
         Parent = parent;
         ClassName = className;
-        Frame = kind == ScopeKind.Inline ? parent!.Frame : this;
         Height = parent is null ? 0 : parent.Height + 1;
         // Each nested function repeats the names of all around it, so only the end of a very long one is kept.
         QualifiedName = Qualify() is { Length: > MaxQualifiedLength } whole ? $"...{whole[^(MaxQualifiedLength - 3)..]}" : Qualify();
     }
 
-    public ScopeKind Kind { get; }
+    public ScopeKind Kind { get; private set; }
 
     public string Name { get; }
 
@@ -83,7 +82,7 @@ internal sealed class Scope
     public string? ClassName { get; }
 
     /// <summary>The scope that owns the frame: this scope, unless it is inline.</summary>
-    public Scope Frame { get; }
+    public Scope Frame => Kind == ScopeKind.Inline ? Parent!.Frame : this;
 
     /// <summary>The number of enclosing scopes.</summary>
     public int Height { get; }
@@ -159,6 +158,9 @@ internal sealed class Scope
     /// <summary>Whether the visible class binds a name, and no type parameter hides it.</summary>
     public bool IsBoundInClass(string name) => VisibleClass is { } type && (type.UseOf(Mangle(name)) & NameUse.Bound) != 0
         && type.IsClassName(name) && !(Find(name)?.Owner.Height > type.Height);
+
+    /// <summary>Makes a generator expression run in the enclosing frame. See <see cref="InlineGenerators"/>.</summary>
+    internal void MakeInline() => (Kind, IsGenerator) = (ScopeKind.Inline, false);
 
     internal void NoteAttributeOfSelf(string name)
     {

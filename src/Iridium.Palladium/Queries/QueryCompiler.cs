@@ -47,7 +47,7 @@ internal sealed class QueryCompiler
 
     private CompiledQuery Compile(int main, SourceText source)
     {
-        SourceModule query = SourceModule.Read(Name, source);
+        SourceModule query = SourceModule.Read(Name, source, sharesGlobals: true);
         Statement[] written = [.. query.Tree.Body.Where(statement => statement is not Statement.ImportFrom { IsImplied: true })];
         if (query.Errors.Count == 0 && written is not [Statement.Evaluation])
             query.Errors.Add(written.LastOrDefault()?.Span ?? default, "a query must be one expression", "to change the program, call one of its functions");

@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace Iridium.Palladium.Library.Arithmetic;
 
@@ -15,6 +16,7 @@ internal readonly record struct DoubleDouble(double High, double Low)
 
     public static DoubleDouble operator -(DoubleDouble number) => new(-number.High, -number.Low);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static DoubleDouble operator +(DoubleDouble left, DoubleDouble right)
     {
         DoubleDouble high = Sum(left.High, right.High);
@@ -25,6 +27,7 @@ internal readonly record struct DoubleDouble(double High, double Low)
 
     public static DoubleDouble operator -(DoubleDouble left, DoubleDouble right) => left + -right;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static DoubleDouble operator *(DoubleDouble left, DoubleDouble right)
     {
         DoubleDouble product = Product(left.High, right.High);
@@ -41,6 +44,7 @@ internal readonly record struct DoubleDouble(double High, double Low)
     }
 
     /// <summary>The exact sum of two floats.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static DoubleDouble Sum(double left, double right)
     {
         double sum = left + right;
@@ -49,6 +53,7 @@ internal readonly record struct DoubleDouble(double High, double Low)
     }
 
     /// <summary>Returns the exact product of two floats, unless it is close to underflow.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static DoubleDouble Product(double left, double right)
     {
         double product = left * right;
@@ -78,6 +83,7 @@ internal readonly record struct DoubleDouble(double High, double Low)
     }
 
     /// <summary>Adds two floats exactly, given that the first has the larger magnitude.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static DoubleDouble Ordered(double high, double low)
     {
         double sum = high + low;

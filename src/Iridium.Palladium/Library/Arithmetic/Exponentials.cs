@@ -8,14 +8,16 @@ internal static class Exponentials
 
     private const int Terms = 11;
 
-    private static readonly DoubleDouble Ln2 = new(0.6931471805599453, 2.3190468138462996e-17);
     private static readonly DoubleDouble Ln10 = new(2.302585092994046, -2.1707562233822494e-16);
 
     /// <summary><c>1 / n!</c></summary>
     private static readonly DoubleDouble[] Inverses = MakeInverses();
 
+    public static DoubleDouble Ln2 => new(0.6931471805599453, 2.3190468138462996e-17);
+
     public static double Exp(double number)
     {
+        if (TryEstimateExp(number, Estimates.Error, out double estimate)) return estimate;
         if (double.IsNaN(number)) return number;
         if (number > 710) return double.PositiveInfinity;
         if (number < -746) return 0;
@@ -65,8 +67,12 @@ internal static class Exponentials
         bool isInteger = exponent == Math.Floor(exponent);
         if (number < 0 && !isInteger) return double.NaN;
         if (exponent == 0.5) return Math.Sqrt(number);
-        if (isInteger && exponent > 0 && exponent * (Math.Abs(Math.ILogB(number)) + 1) < 900) return Multiply(number, (int)exponent);
         bool isNegative = number < 0 && Math.Abs(exponent) < 9007199254740992 && (long)exponent % 2 != 0;
+        if (double.IsNormal(number) && exponent is not (3 or 4) && Estimates.Log(Math.Abs(number)) * exponent is var product
+            && TryEstimateExp(product, Estimates.Error * (1 + Math.Abs(product.High)), out double estimate))
+            return isNegative ? -estimate : estimate;
+        // Only multiplication gets a result exactly that is halfway between two floats.
+        if (isInteger && exponent > 0 && exponent * (Math.Abs(Math.ILogB(number)) + 1) < 900) return Multiply(number, (int)exponent);
         // Beyond this exponent, only a base of 1 gives a finite nonzero result, and the product would overflow.
         DoubleDouble logarithm = LogExact(Math.Abs(number)) * Math.Clamp(exponent, -1e30, 1e30);
         double result = logarithm.High > 710 ? double.PositiveInfinity : logarithm.High < -746 ? 0
@@ -134,10 +140,24 @@ internal static class Exponentials
         return power == 0 ? result : Ln2 * power + result;
     }
 
+    private static bool TryEstimateExp(DoubleDouble number, double relativeError, out double result)
+    {
+        result = 0;
+        if (!(Math.Abs(number.High) < Estimates.MaxExponent)) return false;
+        bool isDecided = Estimates.TryRound(Estimates.Exp(number, out double scale), 2 * relativeError, out result);
+        result *= scale;
+        return isDecided;
+    }
+
     private static double Logarithm(double number, DoubleDouble divisor)
     {
         if (!(number > 0) || double.IsInfinity(number))
             return number == 0 ? double.NegativeInfinity : number < 0 ? double.NaN : number;
+        if (double.IsNormal(number))
+        {
+            DoubleDouble estimate = divisor.High == 1 ? Estimates.Log(number) : Estimates.Log(number) / divisor;
+            if (Estimates.TryRound(estimate, Math.Abs(estimate.High) * Estimates.Error, out double rounded)) return rounded;
+        }
         DoubleDouble result = LogExact(number);
         return divisor.High == 1 ? result.High : (result / divisor).High;
     }
@@ -161,7 +181,7 @@ internal static class Exponentials
     }
 
     /// <summary><c>exp(number) - 1</c> for a number below 1.</summary>
-    private static DoubleDouble Small(DoubleDouble number)
+    public static DoubleDouble Small(DoubleDouble number)
     {
         DoubleDouble part = number.Scale(1.0 / (1 << Halvings));
         DoubleDouble sum = Inverses[Terms];

@@ -16,8 +16,11 @@ internal static class Trigonometry
     private static readonly DoubleDouble[] Inverses = MakeInverses();
     private static readonly Lazy<BigInteger> ExactQuarter = new(FindQuarter);
 
+    public static DoubleDouble Pi => new(Math.PI, 1.2246467991473532e-16);
+
     public static double Sin(double number)
     {
+        if (TryEstimateSine(number, 0, out double estimate)) return estimate;
         if (number == 0 || !double.IsFinite(number)) return number == 0 ? number : double.NaN;
         int turn = Reduce(number, out DoubleDouble rest);
         DoubleDouble result = (turn & 1) == 0 ? Sine(rest) : Cosine(rest);
@@ -26,6 +29,7 @@ internal static class Trigonometry
 
     public static double Cos(double number)
     {
+        if (TryEstimateSine(number, 1, out double estimate)) return estimate;
         if (!double.IsFinite(number)) return double.NaN;
         int turn = Reduce(number, out DoubleDouble rest) + 1;
         DoubleDouble result = (turn & 1) == 0 ? Sine(rest) : Cosine(rest);
@@ -69,10 +73,24 @@ internal static class Trigonometry
     private static double Angle(DoubleDouble y, DoubleDouble x)
     {
         double guess = Math.Atan2(y.High, x.High);
+        if (TryEstimateAngle(y, x, guess, out double estimate)) return estimate;
         int turn = Reduce(guess, out DoubleDouble rest);
         (DoubleDouble sine, DoubleDouble cosine) = (Sine(rest), Cosine(rest));
         for (; turn > 0; turn--) (sine, cosine) = (cosine, -sine);
         return (guess + (y * cosine - x * sine) / (x * cosine + y * sine)).High;
+    }
+
+    private static bool TryEstimateSine(double angle, int rightAngles, out double result)
+    {
+        result = 0;
+        return Math.Abs(angle) < Estimates.MaxAngle && Estimates.Sine(angle, rightAngles) is var sine && Estimates.TryRound(sine, Estimates.SineError(sine), out result);
+    }
+
+    private static bool TryEstimateAngle(DoubleDouble y, DoubleDouble x, double guess, out double result)
+    {
+        (DoubleDouble sine, DoubleDouble cosine) = (Estimates.Sine(guess, 0), Estimates.Sine(guess, 1));
+        double correction = (y * cosine - x * sine).High / (x.High * cosine.High + y.High * sine.High);
+        return Estimates.TryRound(new DoubleDouble(guess, correction), 2 * Estimates.SineError(sine), out result);
     }
 
     /// <summary>Subtracts multiples of pi/2 until the magnitude is below pi/4.</summary>
@@ -101,7 +119,7 @@ internal static class Trigonometry
         return -turn & 3;
     }
 
-    private static DoubleDouble Sine(DoubleDouble number)
+    public static DoubleDouble Sine(DoubleDouble number)
     {
         DoubleDouble square = number * number;
         DoubleDouble sum = Inverses[Terms];
@@ -109,7 +127,7 @@ internal static class Trigonometry
         return sum * number;
     }
 
-    private static DoubleDouble Cosine(DoubleDouble number)
+    public static DoubleDouble Cosine(DoubleDouble number)
     {
         DoubleDouble square = number * number;
         DoubleDouble sum = Inverses[Terms - 1];

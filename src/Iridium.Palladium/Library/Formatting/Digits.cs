@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Numerics;
+using Iridium.Palladium.Library.Modules.Decimals;
 
 namespace Iridium.Palladium.Library.Formatting;
 
@@ -86,9 +87,19 @@ internal readonly record struct Digits(string Text, int Point)
         }
     }
 
+    /// <summary>Like <see cref="Scale"/>, in floating point. Returns -1 if the result is long or the product is a tie.</summary>
+    public static long ScaleQuickly(double number, long power)
+    {
+        if (power is < 0 or > 15) return -1;
+        // Halves are floats in this range, so rounding the product can reach one but not cross it.
+        double product = Math.Abs(number) * SmallDecimals.Powers[(int)power], nearest = Math.Round(product);
+        return product < 1e15 && Math.Abs(product - nearest) != 0.5 ? (long)nearest : -1;
+    }
+
     /// <summary>The integer nearest to <c>|number| * 10^power</c>.</summary>
     private static string Scale(double number, int power)
     {
+        if (ScaleQuickly(number, power) is >= 0 and var quick) return quick.ToString(CultureInfo.InvariantCulture);
         long bits = BitConverter.DoubleToInt64Bits(number);
         int exponent = (int)(bits >> MantissaBits & 0x7FF);
         ulong mantissa = (ulong)bits & ((1UL << MantissaBits) - 1);

@@ -86,6 +86,12 @@ internal static class NumberText
     {
         if (specification.Type is not ('\0' or 'e' or 'E' or 'f' or 'F' or 'g' or 'G' or 'n' or '%'))
             throw specification.UnknownType();
+        if (specification is { Type: 'f', IsAlternate: false, DropsNegativeZero: false }
+            && Digits.ScaleQuickly(number, specification.Precision) is >= 0 and var scaled)
+        {
+            AppendScaled(ref buffer, double.IsNegative(number), scaled, specification.Precision, specification);
+            return;
+        }
         var text = new TextBuffer(buffer.Meter);
         FloatText.Append(ref text, number, specification);
         AppendSigned(ref buffer, number, text.Written, specification);
@@ -110,6 +116,20 @@ internal static class NumberText
         text.Append(isPlain && hasReal ? "j)" : "j");
         AppendAligned(ref buffer, text.Written, specification);
         text.Release();
+    }
+
+    /// <summary>Appends a number that is given as its digits and how many of them, at most 18, follow the point.</summary>
+    public static void AppendScaled(ref TextBuffer buffer, bool isNegative, long digits, int places, in FormatSpecification specification)
+    {
+        buffer.Meter.Work(2);
+        Span<char> text = stackalloc char[24];
+        int start = text.Length;
+        for (int written = 0; digits > 0 || written <= places; written++, digits /= 10)
+        {
+            if (written == places && places > 0) text[--start] = '.';
+            text[--start] = (char)('0' + digits % 10);
+        }
+        AppendNumber(ref buffer, isNegative, "", text[start..], text.Length - start - (places > 0 ? places + 1 : 0), specification, 3);
     }
 
     /// <summary>Appends text padded to the specified width.</summary>
@@ -199,7 +219,7 @@ internal static class NumberText
     /// <param name="specification">The sign, width, fill and grouping.</param>
     /// <param name="group">The number of digits per group.</param>
     public static void AppendNumber(
-        ref TextBuffer buffer, bool isNegative, string prefix, ReadOnlySpan<char> text, int digits,
+        ref TextBuffer buffer, bool isNegative, string prefix, scoped ReadOnlySpan<char> text, int digits,
         in FormatSpecification specification, int group)
     {
         bool hasSign = isNegative || specification.Sign is '+' or ' ';
@@ -221,7 +241,7 @@ internal static class NumberText
         if (specification.Align == '=') AppendFill(ref buffer, specification.Fill, before);
         if (separators == 0)
         {
-            buffer.Append('0', all - digits);
+            AppendFill(ref buffer, '0', all - digits);
             buffer.Append(text[..digits]);
         }
         else AppendGroups(buffer.Reserve(all + separators), text[..digits], specification.Grouping, group);
@@ -249,6 +269,7 @@ internal static class NumberText
 
     private static void AppendFill(ref TextBuffer buffer, int fill, long count)
     {
+        if (count == 0) return;
         if (fill < 0x10000) buffer.Append((char)fill, count);
         else
         {

@@ -22,7 +22,7 @@ internal ref struct PercentFormat
         _text = text;
         _values = values;
         _isBytes = isBytes;
-        _isMapping = values.Ref is not (string or TupleObject) && !(isBytes && values.Ref is BytesObject or ByteArrayObject)
+        _isMapping = values.Object is not (null or TupleObject) && !(isBytes && values.Ref is BytesObject or ByteArrayObject)
             && machine.FindMember(values, "__getitem__").IsBound;
     }
 
@@ -249,6 +249,11 @@ internal ref struct PercentFormat
             throw ProgramErrors.Type(isHexadecimal
                 ? $"%{type} format: an integer is required, not {Classes.Of(value).FullName}"
                 : $"%{type} format: a real number is required, not {Classes.Of(value).FullName}");
+        }
+        if (plain.IsIntegral && !isHexadecimal && specification.Precision < 0)
+        {
+            NumberText.Append(ref buffer, plain.Bits, specification);
+            return true;
         }
         BigInteger integer = plain.IsFloat ? NumberText.ToInteger(plain.Float) : PlainData.Integer(plain);
         NumberText.Append(

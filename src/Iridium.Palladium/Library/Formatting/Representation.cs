@@ -23,7 +23,7 @@ internal static class Representation
     public static bool TryAppend(ref TextBuffer buffer, ValueMachine machine, Value value, bool isOwn = false)
     {
         if (!isOwn && HasUserFormatting(machine, value)) return false;
-        if (value.Ref is not HeapObject first || !CompoundText.IsCompound(first))
+        if (value.Object is not { } first || !CompoundText.IsCompound(first))
             return TryAppendSimple(ref buffer, machine, value);
         var levels = new Stack<CompoundText>();
         levels.Push(new CompoundText(ref buffer, first));
@@ -35,7 +35,7 @@ internal static class Representation
                 if (!level.MoveNext(ref buffer, out Value item)) break;
                 buffer.Meter.Work(1);
                 if (HasUserFormatting(machine, item)) return false;
-                if (item.Ref is not HeapObject inner || !CompoundText.IsCompound(inner))
+                if (item.Object is not { } inner || !CompoundText.IsCompound(inner))
                 {
                     if (!TryAppendSimple(ref buffer, machine, item)) return false;
                     continue;
@@ -67,8 +67,8 @@ internal static class Representation
                 buffer.Append(text);
                 return true;
             }
-            if (value.Ref is not HeapObject item) return TryAppendSimple(ref buffer, machine, value);
-            if (!isOwn && HasUserFormatting(machine, value, "__str__")) return false;
+            if (value.Object is not { } item) return TryAppendSimple(ref buffer, machine, value);
+            if (!isOwn && HasUserFormatting(machine, value, "__str__")) return EnumText.TryAppend(ref buffer, machine, value);
             isOwn = false;
             switch (item)
             {
@@ -98,7 +98,7 @@ internal static class Representation
 
     /// <summary>Whether the value's formatting method is user-defined.</summary>
     public static bool HasUserFormatting(ValueMachine machine, Value value, string method = "__repr__") =>
-        value.Ref is HeapObject { Class.IsBuiltIn: false }
+        value.Object is { Class.IsBuiltIn: false }
         && (machine.FindMember(value, method).Ref as NativeFunction)?.Name != method;
 
     /// <summary>Returns the default <c>repr</c>, which shows an address.</summary>
@@ -114,15 +114,9 @@ internal static class Representation
 
     private static bool TryAppendSimple(ref TextBuffer buffer, ValueMachine machine, Value value)
     {
-        switch (value.Ref)
-        {
-            case string text:
-                Literals.Append(ref buffer, text);
-                return true;
-            case HeapObject item:
-                return TryAppendObject(ref buffer, machine, item);
-        }
-        if (value.IsInteger) buffer.Append(value.Bits);
+        if (value.Object is { } item) return TryAppendObject(ref buffer, machine, item);
+        if (value.Ref is string text) Literals.Append(ref buffer, text);
+        else if (value.IsInteger) buffer.Append(value.Bits);
         else if (value.IsFloat) Literals.Append(ref buffer, value.Float);
         else buffer.Append(value.IsNone ? "None" : value.Bits != 0 ? "True" : "False");
         return true;

@@ -11,8 +11,8 @@ internal static class ValueFormat
     public static bool TryAppend(
         ref TextBuffer buffer, ValueMachine machine, Value value, string specification, bool isOwn = false)
     {
-        if (!isOwn && Representation.HasUserFormatting(machine, value, "__format__")) return false;
-        if (value.Ref is LibraryObject && machine.FindMember(value, "__format__").Ref is NativeFunction { Owner: not "object" } native)
+        if (!isOwn && Representation.HasUserFormatting(machine, value, "__format__")) return EnumText.TryAppend(ref buffer, machine, value, specification);
+        if (value.Object is LibraryObject && machine.FindMember(value, "__format__").Ref is NativeFunction { Owner: not "object" } native)
             return TryAppendResult(ref buffer, machine, native, value, specification);
         if (specification.Length == 0) return Representation.TryAppendText(ref buffer, machine, value);
         buffer.Meter.Work(2 + specification.Length / 16);

@@ -33,6 +33,11 @@ internal static class NumberFunctions
     private static Value Round(ref NativeCall call)
     {
         Value value = call[0];
+        if (value.IsFloat && Math.Abs(value.Float) < 9e18)
+        {
+            if (!call.Has(1)) return (long)Math.Round(value.Float);
+            if (call[1].IsInteger && FloatMembers.TryRoundQuickly(value.Float, call[1].Bits, out double rounded)) return rounded;
+        }
         if (call.Machine.FindMember(value, "__round__") is not { IsBound: true } method)
             return call.Raise(ErrorKind.TypeError, $"type {Classes.Of(value).FullName} doesn't define __round__ method");
         return call.Has(1) && !call[1].IsNone ? call.Call(method, value, call[1]) : call.Call(method, value);
@@ -40,12 +45,8 @@ internal static class NumberFunctions
 
     private static Value Divide(ref NativeCall call)
     {
-        if (!IntegerMembers.IsInteger(call[0]) || !IntegerMembers.IsInteger(call[1]))
-            return call.Defer("divide_with_rest", call[0], call[1]);
-        (BigInteger quotient, BigInteger rest) = IntegerArithmetic.Divide(
-            call.Meter, PlainData.Integer(PlainData.Unwrap(call[0])), PlainData.Integer(PlainData.Unwrap(call[1])));
-        call.Meter.Take(TupleObject.BytesFor(2));
-        return new TupleObject([Value.Of(quotient), Value.Of(rest)]);
+        return call[0].IsIntegral && call[1].IsIntegral
+            ? IntegerMembers.Divide(ref call, call[0], call[1]) : call.Defer("divide_with_rest", call[0], call[1]);
     }
 
     private static Value Power(ref NativeCall call)
@@ -73,6 +74,7 @@ internal static class NumberFunctions
 
     private static Value Order(ref NativeCall call)
     {
+        if (call[0].Ref is string { Length: 1 } character) return (long)character[0];
         Value value = PlainData.Unwrap(call[0]);
         int length;
         if (value.Ref is string text)

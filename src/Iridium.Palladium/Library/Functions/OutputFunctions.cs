@@ -33,9 +33,14 @@ internal static class OutputFunctions
     {
         buffer.Release();
         if (call.Machine.Outcome != NativeOutcome.Nothing) return default;
-        return call.Defer(
-            Formatting.Representation.HasUserFormatting(call.Machine, value) ? "repr_by_method" : "repr_by_parts", value);
+        return Formatting.Representation.HasUserFormatting(call.Machine, value)
+            ? CallFormatter(ref call, value, "__repr__", "repr_by_method") : call.Defer("repr_by_parts", value);
     }
+
+    /// <summary>A plain function needs no binding, which takes longer than most of these methods.</summary>
+    private static Value CallFormatter(ref NativeCall call, Value value, string method, string prelude) =>
+        call.Machine.FindMember(value, method) is { Ref: FunctionObject } function && call.Machine.HasPrelude("text_by_function")
+            ? call.Defer("text_by_function", function, value, method) : call.Defer(prelude, value);
 
     /// <summary>Implements <c>str</c>, deferring to user code if necessary.</summary>
     /// <param name="call">The call to complete.</param>
@@ -57,7 +62,7 @@ internal static class OutputFunctions
             if (!isOwn && Formatting.Representation.HasUserFormatting(call.Machine, value, "__str__"))
             {
                 buffer.Release();
-                return call.Defer("str_by_method", value);
+                return CallFormatter(ref call, value, "__str__", "str_by_method");
             }
             if (value.Ref is ExceptionObject { Arguments.Count: > 0 } exception)
             {

@@ -52,10 +52,11 @@ internal static class PatternFunctions
     private static Value MatchClass(ref NativeCall call)
     {
         ClassObject actual = Classes.Of(call[0]);
-        if (call[1].Ref is not ClassObject type || type.Class != Classes.Type || actual.OverridesClass || actual == Classes.Method)
-            return MatchClassInPrelude(ref call);
         call.Meter.Loop(actual.Mro.Length);
-        if (!actual.IsSubclassOf(type)) return Value.None;
+        if (call[1].Ref is not ClassObject type || actual.OverridesClass || actual == Classes.Method
+            || (type == actual ? true : InstanceChecks.TryDecide(call.Machine, call[0], type)) is not { } isInstance)
+            return MatchClassInPrelude(ref call);
+        if (!isInstance) return Value.None;
         long count = call.Integer(2);
         ReadOnlySpan<Value> keywords = call.Object<TupleObject>(3).Items;
         ReadOnlySpan<Value> positional = [];
@@ -86,7 +87,7 @@ internal static class PatternFunctions
 
     /// <summary>Whether the value is JSON-like, so that its type alone says whether it is a sequence, a mapping or neither.</summary>
     private static bool IsPlain(Value value) =>
-        value.Ref is not HeapObject item || item is ListObject or TupleObject or DictObject && item.Class.IsBuiltIn;
+        value.Object is not { } item || item is ListObject or TupleObject or DictObject && item.Class.IsBuiltIn;
 
     private static TupleObject Parts(Meter meter, scoped ReadOnlySpan<Value> parts)
     {

@@ -128,6 +128,13 @@ def repr_by_method(value):
     raise TypeError(f"__repr__ returned non-string (type {type(text).__name__})")
 
 
+def text_by_function(function, value, name):
+    text = function(value)
+    if type(text) is str or isinstance(text, str):
+        return text
+    raise TypeError(f"{name} returned non-string (type {type(text).__name__})")
+
+
 def repr_by_parts(value):
     parts = _parts(value)
     for index in range(1, len(parts), 2):
@@ -290,14 +297,17 @@ def any_item(*sources):
 
 def choose_item(name, source, key, has_default, default):
     is_first = True
-    is_max = name == "max"
     best = best_key = None
-    for item in source:
-        item_key = item if key is None else key(item)
-        if is_first or (item_key > best_key if is_max else item_key < best_key):
-            is_first = False
-            best = item
-            best_key = item_key
+    if name == "max":
+        for item in source:
+            item_key = item if key is None else key(item)
+            if is_first or item_key > best_key:
+                is_first, best, best_key = False, item, item_key
+    else:
+        for item in source:
+            item_key = item if key is None else key(item)
+            if is_first or item_key < best_key:
+                is_first, best, best_key = False, item, item_key
     if not is_first:
         return best
     if has_default:
@@ -415,8 +425,11 @@ def reversed_items(source):
 # Sorting
 
 def sorted_by_key(source, key, is_reversed):
-    items = list(source)
-    return _sort_by_keys(items, items if key is None else _keys_of(key, items) or [key(item) for item in items], is_reversed)
+    return _sort(list(source), key, is_reversed)
+
+
+def sorted_by_calls(items, key, is_reversed):
+    return _sort_by_keys(items, [key(item) for item in items], is_reversed)
 
 
 def sort_in_steps(items, keys, is_reversed):
@@ -539,14 +552,12 @@ def merge_runs(left, right, keys):
 
 
 def list_sort(target, key, is_reversed):
-    items = list.copy(target)
-    list.clear(target)
+    items = _swap_items(target, [])
     try:
-        items = sorted_by_key(items, key, is_reversed)
+        items = _sort(items, key, is_reversed)
     finally:
-        changed = list.__len__(target) > 0
-        list.__setitem__(target, slice(None), items)
-    if changed:
+        added = _swap_items(target, items)
+    if added:
         raise ValueError("list modified during sort")
 
 

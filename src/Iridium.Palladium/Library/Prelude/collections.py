@@ -84,6 +84,10 @@ def items_of(value, keys):
     return tuple([value[key] for key in keys])
 
 
+def advance_count(counter, number, step):
+    return counter._replace_next(number + step)
+
+
 def product_of_lists(product, iterables, repeat):
     return product(*[[item for item in iterable] for iterable in iterables], repeat=repeat)
 

@@ -223,6 +223,14 @@ def truth_of_call(call, /, *arguments):
     return True if call(*arguments) else False
 
 
+def leave_generator(error):
+    if isinstance(error, StopIteration):
+        replacement = RuntimeError("generator raised StopIteration")
+        replacement.__context__ = error
+        raise replacement from error
+    return error
+
+
 def collect(source):
     return [item for item in source]
 
@@ -388,6 +396,10 @@ def set_update(table, items):
         hashed = hash(key)
         if find_hashed(table, key, hashed) < 0:
             _add_hashed(table, key, hashed, None)
+
+
+def set_contains(members, key):
+    return key in {*members}
 
 
 def make_set(*items):

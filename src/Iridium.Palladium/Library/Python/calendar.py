@@ -74,10 +74,13 @@ def leapdays(y1, y2):
     return before(y2) - before(y1)
 
 
+_days = tuple(Day)
+
+
 def weekday(year, month, day):
     if not 1 <= year <= 9999:
         year = 2000 + year % 400
-    return Day(_date(year, month, day).weekday())
+    return _days[_date(year, month, day).weekday()]
 
 
 def monthrange(year, month):

@@ -4,6 +4,8 @@ from _mapping import ChainMap, UserDict, _nothing
 from _namedtuple import namedtuple
 from _sequence import UserList, UserString
 
+_no_items = ()
+
 
 class defaultdict(dict):
     def __init__(self, default_factory=None, /, *args, **kwargs):
@@ -45,10 +47,14 @@ class defaultdict(dict):
 
 
 class OrderedDict(dict):
-    def update(self, other=(), /, **named):
+    def update(self, other=_no_items, /, **named):
         """Unlike dict.update, this calls a subclass's __setitem__."""
         if type(self) is OrderedDict:
-            return dict.update(self, other, **named)
+            if named:
+                dict.update(self, other, **named)
+            elif other is not _no_items:
+                dict.update(self, other)
+            return
         for key, value in [*(dict(other).items() if hasattr(other, "keys") else other), *named.items()]:
             self[key] = value
 
@@ -121,7 +127,7 @@ class Counter(dict):
     def __init__(self, iterable=None, /, **kwds):
         if kwds:
             self.update(iterable, **kwds)
-        else:
+        elif iterable is not None or type(self) is not Counter:
             self.update(iterable)
 
     def __missing__(self, key):
@@ -256,11 +262,20 @@ class Counter(dict):
         dict.update(self, counts)
         return self
 
+    def _drop_exhausted(self):
+        for key in [key for key, count in self.items() if not count > 0]:
+            del self[key]
+        return self
+
     def __iadd__(self, other):
-        return self._become(self + Counter(other))
+        for key, count in other.items():
+            self[key] = self[key] + count
+        return self._drop_exhausted()
 
     def __isub__(self, other):
-        return self._become(self - Counter(other))
+        for key, count in other.items():
+            self[key] = self[key] - count
+        return self._drop_exhausted()
 
     def __ior__(self, other):
         return self._become(self | Counter(other))

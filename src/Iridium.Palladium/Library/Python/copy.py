@@ -11,8 +11,8 @@ class Error(Exception):
 error = Error
 
 _nothing = object()
-_constants = (str, int, float, bool, type(None), type(...), type(NotImplemented), complex, bytes, type, range,
-              property, type(lambda: 0), type(len))
+_constants = {str, int, float, bool, type(None), type(...), type(NotImplemented), complex, bytes, type, range,
+              property, type(lambda: 0), type(len)}
 _moving = ("generator", "coroutine", "async_generator", "module", "frame", "traceback", "memoryview", "mappingproxy",
            "dict_keys", "dict_values", "dict_items")
 
@@ -21,7 +21,7 @@ def copy(x):
     kind = type(x)
     if kind is dict or kind is list or kind is set:
         return x.copy()
-    if kind in _constants or kind in (tuple, frozenset, slice) or isinstance(x, type):
+    if kind in _constants or kind is tuple or kind is frozenset or kind is slice or isinstance(x, type):
         return x
     if kind is bytearray or kind is deque:
         return x.copy()

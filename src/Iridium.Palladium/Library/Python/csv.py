@@ -142,14 +142,17 @@ class reader:
         return self
 
     def __next__(self):
-        line = self._next_line()
-        if self._is_usual and len(line) <= _field_limit:
+        line = next(self._lines)
+        if self._is_usual and type(line) is str and len(line) <= _field_limit:
             if (row := split_row(line, self.dialect.delimiter, self.dialect.quotechar)) is not None:
+                self.line_num += 1
                 return row
-        return self._parsed(line)
+        return self._parsed(self._counted(line))
 
     def _next_line(self):
-        line = next(self._lines)
+        return self._counted(next(self._lines))
+
+    def _counted(self, line):
         if not isinstance(line, str):
             raise Error(f"iterator should return strings, not {type(line).__name__} "
                         "(the file should be opened in text mode)")
@@ -327,9 +330,9 @@ class DictReader:
 
     def __next__(self):
         names = self.fieldnames
-        row = next(self.reader)
+        row = self.reader.__next__()
         while not row:
-            row = next(self.reader)
+            row = self.reader.__next__()
         result = dict(zip(names, row))
         if len(row) > len(names):
             result[self.restkey] = row[len(names):]

@@ -45,6 +45,8 @@ def _parse(text):
 def _exactly(name, exact, rough, others=(float,)):
     """Creates an operator and its reflection: exact for fractions and integers, approximate for other types."""
     def forward(a, b):
+        if type(b) is Fraction:
+            return exact(a._numerator, a._denominator, b._numerator, b._denominator)
         if isinstance(b, (int, Fraction)):
             return exact(a.numerator, a.denominator, b.numerator, b.denominator)
         return rough(float(a), b) if isinstance(b, others) else NotImplemented
@@ -77,7 +79,9 @@ class Fraction(Rational):
     __slots__ = ("_numerator", "_denominator")
 
     def __new__(cls, numerator=0, denominator=None):
-        if denominator is not None:
+        if type(numerator) is int and (denominator is None or type(denominator) is int):
+            made = _made(numerator, 1 if denominator is None else denominator)
+        elif denominator is not None:
             if not isinstance(numerator, (int, Fraction)) or not isinstance(denominator, (int, Fraction)):
                 raise TypeError("both arguments should be Rational instances")
             top = numerator.numerator * denominator.denominator

@@ -1,5 +1,6 @@
 from _annotations import evaluate
 from _caching import cache_lookup
+from _partial import partial_call
 from _sys import module
 from _types import GenericAlias, MappingProxyType, UnionType
 
@@ -41,13 +42,22 @@ def reduce(function, iterable, initial=_nothing, /):
     return result
 
 
+def _call_of_partial():
+    shortcut = partial_call()
+
+    def __call__(self, /, *args, **keywords):
+        shortcut                               # the VM tries this native code first; see CallShortcut
+        return self.func(*self.args, *args, **(self.keywords | keywords if self.keywords else keywords))
+    return __call__
+
+
 class partial:
     __class_getitem__ = classmethod(GenericAlias)
 
     def __init__(self, /, *args, **keywords):
         if not args:
             raise TypeError("type 'partial' takes at least one argument")
-        function, *args = args
+        function, args = args[0], args[1:]
         if not callable(function):
             raise TypeError("the first argument must be callable")
         if type(function) is partial:
@@ -55,15 +65,10 @@ class partial:
             keywords = {**function.keywords, **keywords}
             function = function.func
         self.func = function
-        self.args = tuple(args)
+        self.args = args
         self.keywords = keywords
 
-    def __call__(self, /, *args, **keywords):
-        if self.args:
-            args = self.args + args
-        if keywords:
-            return self.func(*args, **self.keywords | keywords)
-        return self.func(*args, **self.keywords)
+    __call__ = _call_of_partial()
 
     def __repr__(self):
         parts = [repr(self.func), *map(repr, self.args)]
@@ -217,21 +222,23 @@ class cached_property:
         return value
 
 
+class _Key:
+    __slots__ = ("obj", "_compare")
+
+    def __init__(self, obj, compare):
+        self.obj = obj
+        self._compare = compare
+
+    def __lt__(self, other): return self._compare(self.obj, other.obj) < 0
+    def __gt__(self, other): return self._compare(self.obj, other.obj) > 0
+    def __eq__(self, other): return self._compare(self.obj, other.obj) == 0
+    def __le__(self, other): return self._compare(self.obj, other.obj) <= 0
+    def __ge__(self, other): return self._compare(self.obj, other.obj) >= 0
+    __hash__ = None
+
+
 def cmp_to_key(mycmp):
-    class K:
-        __slots__ = ["obj"]
-
-        def __init__(self, obj):
-            self.obj = obj
-
-        def __lt__(self, other): return mycmp(self.obj, other.obj) < 0
-        def __gt__(self, other): return mycmp(self.obj, other.obj) > 0
-        def __eq__(self, other): return mycmp(self.obj, other.obj) == 0
-        def __le__(self, other): return mycmp(self.obj, other.obj) <= 0
-        def __ge__(self, other): return mycmp(self.obj, other.obj) >= 0
-        __hash__ = None
-
-    return K
+    return staticmethod(lambda obj: _Key(obj, mycmp))
 
 
 def _ordering(root, negated, with_equal):

@@ -220,7 +220,7 @@ class StringIO(_InMemory, TextIOBase):
     def __init__(self, initial_value="", newline="\n"):
         if initial_value is not None and not isinstance(initial_value, str):
             raise TypeError(f"initial_value must be str or None, not {type(initial_value).__name__}")
-        if not isinstance(newline, str | None):
+        if newline is not None and not isinstance(newline, str):
             raise TypeError(f"newline must be str or None, not {type(newline).__name__}")
         if newline not in (None, "", "\n", "\r", "\r\n"):
             raise ValueError(f"illegal newline value: {newline!r}")
@@ -239,9 +239,13 @@ class StringIO(_InMemory, TextIOBase):
     def __next__(self):
         if type(self) is not StringIO or self._parts or self._place >= self._size:
             return IOBase.__next__(self)
-        start = self._place
-        self._place = self._line_end(self._content, start, self._size)
-        return self._content[start:self._place]
+        start, content = self._place, self._content
+        if self._newline == "\n" and not self._splits_at_return:
+            end = content.find("\n", start, self._size) + 1 or self._size
+        else:
+            end = self._line_end(content, start, self._size)
+        self._place = end
+        return content[start:end]
 
     def _checked(self, s):
         if not isinstance(s, str):

@@ -2,62 +2,13 @@
 # does the work. None uses `yield from` on its input, because that would close the program's generator when a loop over
 # this one exits. Generators whose names begin with "lasting_" survive an exception, as CPython's iterators do.
 from _itertools import chain_containers, pair_container, slice_container
-from _itertools import combinations, combinations_with_replacement, permutations, product
+from _itertools import combinations, combinations_with_replacement, count, permutations, product, repeat
 
 
-class count:
-    def __init__(self, start=0, step=1):
-        for number in (start, step):
-            if not isinstance(number, (int, float, complex)) and not hasattr(number, "__float__"):
-                raise TypeError("a number is required")
-        self._next = int(start) if type(start) is bool else start
-        self._step = step
-
-    def __iter__(self):
-        return self
-
-    def __next__(self):
-        number = self._next
-        self._next = number + self._step
-        return number
-
-    def __repr__(self):
-        if self._step == 1 and isinstance(self._step, int):
-            return f"count({self._next!r})"
-        return f"count({self._next!r}, {self._step!r})"
-
-
-_forever = object()
-
-
-def _count(value):
-    if (count := range(value).stop).bit_length() > 63:
+def _size(value):
+    if (size := range(value).stop).bit_length() > 63:
         raise OverflowError("Python int too large to convert to C ssize_t")
-    return count
-
-
-class repeat:
-    def __init__(self, object, times=_forever):
-        self._object = object
-        self._left = None if times is _forever else max(_count(times), 0)
-
-    def __iter__(self):
-        return self
-
-    def __next__(self):
-        if self._left is not None:
-            if self._left == 0:
-                raise StopIteration
-            self._left -= 1
-        return self._object
-
-    def __length_hint__(self):
-        if self._left is None:
-            raise TypeError("len() of unsized object")
-        return self._left
-
-    def __repr__(self):
-        return f"repeat({self._object!r})" if self._left is None else f"repeat({self._object!r}, {self._left})"
+    return size
 
 
 def cycle(iterable, /):
@@ -67,7 +18,8 @@ def cycle(iterable, /):
             seen.append(item)
             yield item
         while seen:
-            yield from seen
+            for item in seen:
+                yield item
     return items(iter(iterable))
 
 
@@ -120,14 +72,20 @@ def accumulate(iterable, func=None, *, initial=None):
 
 
 def batched(iterable, n, *, strict=False):
-    if (n := _count(n)) < 1:
+    if (n := _size(n)) < 1:
         raise ValueError("n must be at least one")
 
     def batches(items):
-        while batch := tuple(islice(items, n)):
-            if strict and len(batch) != n:
+        batch = []
+        for item in items:
+            batch.append(item)
+            if len(batch) == n:
+                yield tuple(batch)
+                batch.clear()
+        if batch:
+            if strict:
                 raise ValueError("batched(): incomplete batch")
-            yield batch
+            yield tuple(batch)
     return batches(iter(iterable))
 
 
@@ -190,12 +148,12 @@ def _edge(value, name):
     return value
 
 
-def _first(source, count):
-    if count:
+def _first(source, left):
+    if left:
         for item in source:
             yield item
-            count -= 1
-            if not count:
+            left -= 1
+            if not left:
                 return
 
 
@@ -229,7 +187,24 @@ def islice(iterable, *args):
     return step == 1 and slice_container(iterable, start, stop) or items(iter(iterable), 0, start)
 
 
+def _longest_pairs(firsts, seconds, filler):
+    for first in firsts:
+        for second in seconds:
+            yield first, second
+            break
+        else:
+            yield first, filler
+            for first in firsts:
+                yield first, filler
+            return
+    for second in seconds:
+        yield filler, second
+
+
 def zip_longest(*iterables, fillvalue=None):
+    if len(iterables) == 2:
+        return _longest_pairs(iter(iterables[0]), iter(iterables[1]), fillvalue)
+
     def rows(sources):
         running = len(sources)
         while True:
@@ -251,52 +226,58 @@ def zip_longest(*iterables, fillvalue=None):
 
 
 def groupby(iterable, key=None):
-    def groups(items):
-        current = object()                     # identifies the group that the outer iterator is at
-        value = item = None
+    return _groups(iter(iterable), key)
 
-        def group(mine):
-            nonlocal value, item, current
-            while current is mine:
-                yield item
-                if current is not mine:        # the outer iterator has advanced
-                    return
-                for item in items:
-                    found = item if key is None else key(item)
-                    if found is not value and not value == found:
-                        value = found
-                        current = None
-                    break
-                else:
-                    current = items            # the end
 
-        for item in items:
-            value = item if key is None else key(item)
-            while current is not items:
-                mine = current = object()
-                yield value, group(mine)
-                if current is mine:
-                    for _ in group(mine):
-                        pass
+def _groups(items, key):
+    current = 0                                # the number of the group that `item` belongs to, or -1 at the end
+    value = item = None
+
+    def group(number):
+        nonlocal value, item, current
+        if current == number:
+            yield item
+        if current != number:                  # the outer iterator has advanced
             return
-    return groups(iter(iterable))
+        for item in items:
+            found = item if key is None else key(item)
+            if found is not value and not value == found:
+                value = found
+                current += 1
+                return
+            yield item
+            if current != number:
+                return
+        current = -1
+
+    for item in items:
+        value = item if key is None else key(item)
+        while current >= 0:
+            number = current
+            yield value, group(number)
+            if current == number:
+                for _ in group(number):
+                    pass
+        return
 
 
 def tee(iterable, n=2, /):
     """Each item stays in a linked list until the slowest iterator has consumed it."""
-    if (n := _count(n)) < 0:
+    if (n := _size(n)) < 0:
         raise ValueError("n must be >= 0")
     source = iter(iterable)
 
     def lasting_items(link):
         while True:
-            if not link:
+            if link[1] is None:
                 for item in source:
-                    link += item, []
+                    link[0] = item
+                    link[1] = [None, None]
                     break
                 else:
                     return
-            item, link = link
+            item = link[0]
+            link = link[1]
             yield item
-    link = []
+    link = [None, None]
     return tuple([lasting_items(link) for _ in range(n)])

@@ -388,8 +388,16 @@ class Logger(Filterer):
 
     _log_if_enabled = log                      # a subclass can override log() and call info() from it
 
-    def debug(self, msg, *args, **kwargs): self._log_if_enabled(DEBUG, msg, *args, **kwargs)
-    def info(self, msg, *args, **kwargs): self._log_if_enabled(INFO, msg, *args, **kwargs)
+    # These two are usually disabled, and called the most.
+
+    def debug(self, msg, *args, **kwargs):
+        if type(self) is not Logger or self.isEnabledFor(DEBUG):
+            self._log_if_enabled(DEBUG, msg, *args, **kwargs)
+
+    def info(self, msg, *args, **kwargs):
+        if type(self) is not Logger or self.isEnabledFor(INFO):
+            self._log_if_enabled(INFO, msg, *args, **kwargs)
+
     def warning(self, msg, *args, **kwargs): self._log_if_enabled(WARNING, msg, *args, **kwargs)
     def error(self, msg, *args, **kwargs): self._log_if_enabled(ERROR, msg, *args, **kwargs)
     def critical(self, msg, *args, **kwargs): self._log_if_enabled(CRITICAL, msg, *args, **kwargs)

@@ -148,7 +148,8 @@ class methodcaller:
         self._kwargs = kwargs
 
     def __call__(self, value, /):
-        return getattr(value, self._name)(*self._args, **self._kwargs)
+        method = getattr(value, self._name)
+        return method(*self._args, **self._kwargs) if self._args or self._kwargs else method()
 
     def __repr__(self):
         parts = [repr(value) for value in (self._name, *self._args)]

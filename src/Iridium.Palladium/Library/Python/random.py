@@ -2,6 +2,8 @@ from _random import Random as _Generator
 from math import acos as _acos, cos as _cos, exp as _exp, fabs as _fabs, floor as _floor, lgamma as _lgamma
 from math import log as _log, log2 as _log2, pi as _pi, sqrt as _sqrt, e as _e
 
+_NORMAL_BOUND = 1.7155277699214135             # 4 * exp(-0.5) / sqrt(2)
+
 
 class Random(_Generator):
     """An independent generator. The same seed gives the same numbers as in CPython."""
@@ -45,7 +47,7 @@ class Random(_Generator):
         while True:
             first = self.random()
             second = 1.0 - self.random()
-            number = 4 * _exp(-0.5) / _sqrt(2.0) * (first - 0.5) / second
+            number = _NORMAL_BOUND * (first - 0.5) / second
             if number * number / 4.0 <= -_log(second):
                 return mu + number * sigma
 

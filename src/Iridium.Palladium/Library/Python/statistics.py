@@ -1,6 +1,7 @@
 # Sums are exact: integers over a common denominator, rounded once at the end.
 from math import exp, fsum, isqrt, log, sqrt, sumprod
 
+from _moments import moments
 from _namedtuple import namedtuple
 from _normal import NormalDist, StatisticsError
 
@@ -55,11 +56,9 @@ def _listed(data, name, least=1):
 
 def mean(data):
     values = _listed(data, "mean")
-    for value in values:
-        if type(value) is not int:
-            break
-    else:
-        return _made(int, sum(values), len(values))
+    if exact := moments(values):
+        kind, total, _, scale = exact
+        return _made(kind, total, scale * len(values))
     try:
         total, common = _sum([_ratio(value) for value in values])
     except (OverflowError, ValueError):        # an infinity or NaN, which dominates the result
@@ -190,6 +189,9 @@ def quantiles(data, *, n=4, method="exclusive"):
 def _spread(data, name, center, less):
     """Returns the variance as a fraction. `less` is subtracted from the count."""
     values = _listed(data, name, 1 + less)
+    if center is None and (exact := moments(values)):
+        kind, total, squares, scale = exact
+        return kind, len(values) * squares - total * total, scale * scale * len(values) * (len(values) - less)
     if center is None:
         ratios = [_ratio(value) for value in values]
         top, bottom = _sum(ratios)

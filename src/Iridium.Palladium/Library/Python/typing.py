@@ -249,12 +249,15 @@ class BinaryIO(IO[bytes]):
     pass
 
 
-class _ProtocolMeta(ABCMeta):
-    def __call__(cls, *args, **kwargs):
-        if cls._is_protocol and "__init__" not in cls.__dict__:
-            raise TypeError("Protocols cannot be instantiated")
-        return super().__call__(*args, **kwargs)
+def _init_unless_protocol(self, /, *args, **kwargs):
+    if type(self)._is_protocol:
+        raise TypeError("Protocols cannot be instantiated")
+    for base in type(self).__mro__:
+        if (init := base.__dict__.get("__init__", _init_unless_protocol)) is not _init_unless_protocol:
+            return init(self, *args, **kwargs)
 
+
+class _ProtocolMeta(ABCMeta):
     def __instancecheck__(cls, instance):
         if not is_protocol(cls) or cls in type(instance).__mro__:
             return super().__instancecheck__(instance)
@@ -323,6 +326,8 @@ class Protocol(Generic, metaclass=_ProtocolMeta):
         for base in cls.__bases__ if cls._is_protocol else ():
             if not is_protocol(base) and base.__module__ not in ("typing", "collections.abc", "contextlib"):
                 raise TypeError(f"Protocols can only inherit from other protocols, got {base!r}")
+        if cls._is_protocol and cls.__init__ is object.__init__:
+            cls.__init__ = _init_unless_protocol
 
 
 def is_protocol(tp, /):
@@ -441,7 +446,7 @@ class _TypedDictMeta(type):
 
     def __call__(cls, *args, **kwargs):
         if cls is not TypedDict:
-            return dict(*args, **kwargs)
+            return dict(*args, **kwargs) if args else kwargs
         return cls._define(*args, **kwargs)
 
     def _define(cls, typename, fields=None, /, *, total=True):

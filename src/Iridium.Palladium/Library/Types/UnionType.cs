@@ -24,11 +24,18 @@ internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompo
             call.Call(CoreFunctions.Table.Members["issubclass"], call[1], Self(ref call)._types!) },
     };
 
+    internal override TupleObject? Alternatives => _types;
+
     /// <summary><c>|</c> between types.</summary>
     public static Value Unite(ref NativeCall call, Value left, Value right)
     {
         if (!IsPart(left) || !IsPart(right)) return SingletonObject.NotImplemented;
         Meter meter = call.Meter;
+        if (left.Ref is ClassObject && (right.IsNone ? Classes.None : right) is { Ref: ClassObject } second && second.Ref != left.Ref)
+        {
+            meter.Take(TupleObject.BytesFor(2));
+            return new UnionType(new TupleObject(left, second));
+        }
         var types = new MeteredList<Value>(meter);
         foreach (Value side in new[] { left, right })
         {

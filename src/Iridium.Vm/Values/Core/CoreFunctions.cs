@@ -59,13 +59,13 @@ internal static class CoreFunctions
         // Leave deeply nested tuples to the prelude, whose call depth is limited.
         call.Work(depth / 4);
         if (depth > 20) return call.Defer("is_instance_of_any", call[0], new TupleObject(wanted));
-        if (wanted.Ref is TupleObject several)
+        if ((wanted.Ref as TupleObject ?? (wanted.Object as LibraryObject)?.Alternatives) is { } several)
         {
             foreach (Value one in several.Items)
             {
                 call.Work(1);
                 Value reply = IsInstance(ref call, one, depth + 1);
-                if (!reply.IsBound) return call.Defer("is_instance_of_any", call[0], wanted);
+                if (!reply.IsBound) return call.Defer("is_instance_of_any", call[0], several);
                 if (reply.Bits != 0) return true;
             }
             return false;
@@ -75,6 +75,7 @@ internal static class CoreFunctions
         return Classes.Of(call[0]).OverridesClass && call.Machine.HasPrelude("is_or_feigns")
             && (call.Machine.IsInUserCode || Classes.Of(call[0]).FindUserMember("__class__").IsBound)
                 ? call.Defer("is_or_feigns", call[0], type) : call.Machine.TypeOf(call[0]).IsSubclassOf(type);
+        if (wanted.Ref is ClassObject special && InstanceChecks.TryDecide(call.Machine, call[0], special) is { } isInstance) return isInstance;
         return call.Machine.FindMember(wanted, "__instancecheck__") is { IsBound: true } check
             ? call.Defer("truth_of_call", check, wanted, call[0])
             : call.Raise(ErrorKind.TypeError, "isinstance() arg 2 must be a type, a tuple of types, or a union");

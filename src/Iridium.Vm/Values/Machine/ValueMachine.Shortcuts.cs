@@ -3,6 +3,10 @@ namespace Iridium.Vm.Values;
 /// <remarks>Calls that a <see cref="CallShortcut"/> performs.</remarks>
 public sealed unsafe partial class ValueMachine
 {
+    /// <summary>Whether a value is the library's Python function of that qualified name, so that native code can do its work.</summary>
+    internal bool IsLibraryFunction(Value value, string name) =>
+        value.Ref is FunctionObject { Code: var code } && code.QualifiedName == name && Program.Modules[code.Module].IsLibrary;
+
     /// <summary>Returns the shortcut of a library function, or null.</summary>
     internal CallShortcut? ShortcutOf(FunctionObject function) =>
         function.Cells is [{ Content.Ref: CallShortcut shortcut }, ..] && Program.Modules[function.Code.Module].IsLibrary ? shortcut : null;

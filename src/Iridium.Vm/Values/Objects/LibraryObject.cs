@@ -30,6 +30,9 @@ internal abstract class LibraryObject(ClassObject @class) : HeapObject(@class)
 
     internal sealed override void Visit(IFieldVisitor fields) => VisitFields(fields);
 
+    /// <summary>For a union of types, its members; otherwise null.</summary>
+    internal virtual TupleObject? Alternatives => null;
+
     /// <summary>The values that are copied along with this object when it is passed to the host.</summary>
     internal virtual ReadOnlySpan<Value> CopiedItems(Meter meter) => [];
 

@@ -47,7 +47,7 @@ internal sealed class RunningTotal(Value start) : LibraryObject(Type)
             if (((_total.Bits ^ sum) & (item.Bits ^ sum)) < 0) return false;
             _total = sum;
         }
-        else if (_total.IsFloat && item.IsFloat) AddFloat(item.Float);
+        else if (_total.IsFloat && item.IsFloat) _total = Add(_total.Float, item.Float, ref _compensation);
         else if (_total.IsFloat && item.IsIntegral) _total = _total.Float + item.Bits;
         else if (_total.IsIntegral && item.IsFloat) _total = _total.Bits + item.Float;
         else return false;
@@ -56,6 +56,36 @@ internal sealed class RunningTotal(Value start) : LibraryObject(Type)
 
     /// <returns>False if an operand is not a number, so that the general operator is needed.</returns>
     public bool TryAdd(Meter meter, Value item) => TryAddInline(item) || TryAddLarge(meter, item);
+
+    /// <summary>Adds 64-bit integers and floats to a new total. Returns false, with no change, for other items or on overflow.</summary>
+    public bool TryAddAll(Meter meter, ReadOnlySpan<Value> items)
+    {
+        if (!_total.IsInteger && !_total.IsFloat) return false;
+        meter.Loop(items.Length);
+        int index = 0;
+        long whole = _total.Bits;
+        for (; _total.IsInteger && index < items.Length && items[index].IsIntegral; index++)
+        {
+            long sum = unchecked(whole + items[index].Bits);
+            if (((whole ^ sum) & (items[index].Bits ^ sum)) < 0) return false;
+            whole = sum;
+        }
+        if (_total.IsInteger && index == items.Length)
+        {
+            _total = whole;
+            return true;
+        }
+        if (_total.IsInteger && !items[index].IsFloat) return false;
+        (double total, double compensation) = (_total.IsFloat ? _total.Float : whole + items[index++].Float, 0);
+        foreach (Value item in items[index..])
+        {
+            if (item.IsFloat) total = Add(total, item.Float, ref compensation);
+            else if (item.IsIntegral) total += item.Bits;
+            else return false;
+        }
+        (_total, _compensation) = (total, compensation);
+        return true;
+    }
 
     private static Value Add(ref NativeCall call)
     {
@@ -81,11 +111,10 @@ internal sealed class RunningTotal(Value start) : LibraryObject(Type)
         return true;
     }
 
-    private void AddFloat(double number)
+    private static double Add(double total, double number, ref double compensation)
     {
-        double total = _total.Float;
         double sum = total + number;
-        _compensation += Math.Abs(total) >= Math.Abs(number) ? total - sum + number : number - sum + total;
-        _total = sum;
+        compensation += Math.Abs(total) >= Math.Abs(number) ? total - sum + number : number - sum + total;
+        return sum;
     }
 }

@@ -11,6 +11,7 @@ internal static class DecimalArithmetic
     public static DecimalObject Add(DecimalContext context, DecimalObject left, DecimalObject right)
     {
         if (SmallDecimals.Add(left, right, subtracts: false) is { } exact) return context.Finish(exact);
+        if (WideDecimals.Add(context, left, right) is { } wide) return wide;
         if (FindSpecial(context, left, right) is { } special) return special;
         if (!left.IsFinite || !right.IsFinite)
         {
@@ -52,6 +53,7 @@ internal static class DecimalArithmetic
     public static DecimalObject Multiply(Meter meter, DecimalContext context, DecimalObject left, DecimalObject right)
     {
         if (SmallDecimals.Multiply(left, right) is { } exact) return context.Finish(exact);
+        if (WideDecimals.Multiply(context, left, right) is { } wide) return wide;
         if (FindSpecial(context, left, right) is { } special) return special;
         bool isNegative = left.IsNegative != right.IsNegative;
         if (!left.IsFinite || !right.IsFinite)
@@ -65,6 +67,7 @@ internal static class DecimalArithmetic
     public static DecimalObject Divide(Meter meter, DecimalContext context, DecimalObject left, DecimalObject right)
     {
         if (SmallDecimals.Divide(left, right) is { } exact) return context.Finish(exact);
+        if (WideDecimals.Divide(context, left, right) is { } wide) return wide;
         if (FindSpecial(context, left, right) is { } special) return special;
         bool isNegative = left.IsNegative != right.IsNegative;
         if (!left.IsFinite)
@@ -158,7 +161,7 @@ internal static class DecimalArithmetic
     /// <summary>Changes a number's exponent by rounding or by padding with zeros.</summary>
     public static DecimalObject Rescale(DecimalObject number, long exponent, DecimalRounding rounding)
     {
-        if (SmallDecimals.Rescale(number, exponent, rounding) is { } small) return small;
+        if ((SmallDecimals.Rescale(number, exponent, rounding) ?? WideDecimals.Rescale(number, exponent, rounding)) is { } quick) return quick;
         if (number.IsZero) return new DecimalObject(number.IsNegative, 0, exponent);
         return exponent <= number.Exponent
             ? new DecimalObject(number.IsNegative, number.Digits * PowersOfTen.Of(number.Exponent - exponent), exponent)

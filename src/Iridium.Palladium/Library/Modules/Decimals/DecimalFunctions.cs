@@ -108,6 +108,13 @@ internal static class DecimalFunctions
     private static DecimalObject PowerOfInteger(
         Meter meter, DecimalContext context, DecimalObject number, int exponent, bool isInverse)
     {
+        const int maxExactDigits = 300;
+        if (!isInverse && number.SmallDigits > 0 && (long)number.DigitCount * exponent <= maxExactDigits)
+        {
+            meter.Work(8);
+            return context.Finish(new DecimalObject(
+                number.IsNegative && exponent % 2 == 1, IntegerArithmetic.Power(meter, number.SmallDigits, exponent), number.Exponent * exponent));
+        }
         var work = new DecimalContext(meter)
         {
             Precision = Check(meter, context.Precision)

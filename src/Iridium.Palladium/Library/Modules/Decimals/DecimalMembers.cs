@@ -156,7 +156,16 @@ internal static class DecimalMembers
     private static DecimalContext ContextArgument(ref NativeCall call, int index) =>
         call[index].Ref as DecimalContext ?? Context(ref call);
 
-    private static Value New(ref NativeCall call) => TimeDeltaMembers.WithClass(ref call, Read(ref call, ContextArgument(ref call, 2)));
+    private static Value New(ref NativeCall call)
+    {
+        DecimalContext context = ContextArgument(ref call, 2);
+        if (call[1].Ref is not string text) return TimeDeltaMembers.WithClass(ref call, Read(ref call, context));
+        if (DecimalText.Parse(call.Meter, text) is { } number) return TimeDeltaMembers.WithClass(ref call, number);
+        // Programs validate input by catching this error, and a .NET exception takes microseconds.
+        if (!DecimalContext.IsSet(context.Traps, "InvalidOperation")) return TimeDeltaMembers.WithClass(ref call, context.Invalid());
+        DecimalContext.Set(context.Flags, "InvalidOperation", true);
+        return call.Raise(DecimalSignals.Error("InvalidOperation", "ConversionSyntax").Raised!);
+    }
 
     /// <summary>Creates a decimal from the argument after <c>self</c> or <c>cls</c>.</summary>
     public static DecimalObject Read(ref NativeCall call, DecimalContext context)
@@ -197,6 +206,7 @@ internal static class DecimalMembers
 
     private static double ToFloat(Meter meter, DecimalObject number)
     {
+        if (SmallDecimals.HasExactDigits(number)) return SmallDecimals.ToFloat(number);
         if (number.Kind == DecimalKind.SignalingNan) throw ProgramErrors.Value("cannot convert signaling NaN to float");
         if (number.IsNan) return Math.CopySign(double.NaN, number.IsNegative ? -1 : 1);
         return double.Parse(

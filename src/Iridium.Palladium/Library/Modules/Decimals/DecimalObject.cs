@@ -72,7 +72,8 @@ internal sealed class DecimalObject : LibraryObject
     /// <summary>The exponent of the most significant digit.</summary>
     public long Adjusted => _exponent + DigitCount - 1;
 
-    public int DigitCount => SmallDigits >= 0 ? SmallDecimals.CountDigits(SmallDigits) : PowersOfTen.CountDigits(Digits);
+    public int DigitCount => SmallDigits >= 0 ? SmallDecimals.CountDigits(SmallDigits)
+        : WideDecimals.TryGet(this, out UInt128 wide) ? WideDecimals.CountDigits(wide) : PowersOfTen.CountDigits(Digits);
 
     public override long Bytes => 96 + ((_digits.Ref as BigIntegerObject)?.Size ?? 0);
 
@@ -126,6 +127,7 @@ internal sealed class DecimalObject : LibraryObject
     public static int Compare(DecimalObject left, DecimalObject right)
     {
         if (SmallDecimals.TryAlign(left, right, out long first, out long second)) return first.CompareTo(second);
+        if (WideDecimals.TryAlign(left, right, out Int128 wideFirst, out Int128 wideSecond)) return wideFirst.CompareTo(wideSecond);
         if (left.IsNan || right.IsNan) return 2;
         int a = left.IsZero ? 0 : left.IsNegative ? -1 : 1;
         int b = right.IsZero ? 0 : right.IsNegative ? -1 : 1;
@@ -145,6 +147,15 @@ internal sealed class DecimalObject : LibraryObject
         if (!IsFinite)
         {
             hash = IsNan ? PlainData.HashIdentity(meter, this) : IsNegative ? -314159 : 314159;
+            return true;
+        }
+        if (SmallDigits >= 0 && Exponent is <= 0 and >= -18)
+        {
+            const ulong modulus = (1UL << 61) - 1, tenth = 2_075_258_708_292_324_556;
+            meter.Work(1 - Exponent);
+            ulong residue = (ulong)SmallDigits;
+            for (long place = Exponent; place < 0; place++) residue = (ulong)((UInt128)residue * tenth % modulus);
+            hash = PlainData.HashInteger(IsNegative ? -(long)residue : (long)residue);
             return true;
         }
         BigInteger power = IntegerArithmetic.Power(meter, 10, Exponent >= 0 ? Exponent : Modulus - 1 - -Exponent % (Modulus - 1), Modulus);

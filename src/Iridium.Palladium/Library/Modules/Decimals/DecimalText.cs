@@ -12,7 +12,7 @@ internal static class DecimalText
     public static DecimalObject? Parse(Meter meter, string text)
     {
         meter.Work(1 + text.Length);
-        if (SmallDecimals.Parse(text) is { } small) return small;
+        if (SmallDecimals.Parse(text, out bool hasMinus, out int places) is >= 0 and var small) return DecimalObject.Small(hasMinus, small, -places);
         meter.TakeScratch(4L * text.Length);
         ReadOnlySpan<char> rest = text.AsSpan().Trim();
         if (rest.Contains('_')) rest = rest.ToString().Replace("_", "");
@@ -68,6 +68,7 @@ internal static class DecimalText
     /// <param name="isEngineering">Whether the exponent must be a multiple of three.</param>
     public static string Of(Meter meter, DecimalObject number, bool isEngineering = false)
     {
+        if (number is { SmallDigits: >= 0, Exponent: <= 0 and >= -6 }) return FormatSmall(meter, number, new FormatSpecification());
         string sign = number.IsNegative ? "-" : "";
         if (!number.IsFinite) return sign + Name(meter, number);
         string digits = Digits(meter, number);
@@ -81,6 +82,13 @@ internal static class DecimalText
                 CultureInfo.InvariantCulture, $"{sign}{text}E{(left - point < 0 ? "" : "+")}{left - point}");
     }
 
+    private static string FormatSmall(Meter meter, DecimalObject number, in FormatSpecification specification)
+    {
+        var buffer = new TextBuffer(meter);
+        NumberText.AppendScaled(ref buffer, number.IsNegative, number.SmallDigits, (int)-number.Exponent, specification);
+        return buffer.Finish();
+    }
+
     /// <summary>Implements <c>format</c>.</summary>
     public static Value Format(Meter meter, DecimalContext context, DecimalObject number, string format)
     {
@@ -90,6 +98,9 @@ internal static class DecimalText
         FormatSpecification specification = Read(format);
         char type = specification.Type == 0 ? 'G' : specification.Type;
         int precision = specification.Precision;
+        if (specification is { Type: 'f', Precision: >= 0 and <= 18, DropsNegativeZero: false, IsAlternate: false }
+            && SmallDecimals.Rescale(number, -precision, context.Rounding) is { } small)
+            return FormatSmall(meter, small, specification);
         var buffer = new TextBuffer(meter);
         if (!number.IsFinite)
         {

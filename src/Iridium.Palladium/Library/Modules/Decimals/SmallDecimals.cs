@@ -12,7 +12,7 @@ internal static class SmallDecimals
 
     private const int MaxDigits = 18;
 
-    private static ReadOnlySpan<long> Powers =>
+    public static ReadOnlySpan<long> Powers =>
     [
         1, 10, 100, 1_000, 10_000, 100_000, 1_000_000, 10_000_000, 100_000_000, 1_000_000_000, 10_000_000_000, 100_000_000_000,
         1_000_000_000_000, 10_000_000_000_000, 100_000_000_000_000, 1_000_000_000_000_000, 10_000_000_000_000_000,
@@ -68,21 +68,29 @@ internal static class SmallDecimals
         return DecimalObject.Small(number.IsNegative, isUp ? kept + 1 : kept, exponent);
     }
 
+    /// <summary>Whether a float keeps all digits of a number, so that <see cref="ToFloat"/> applies.</summary>
+    public static bool HasExactDigits(DecimalObject number) => number is { SmallDigits: >= 0 and < 1_000_000_000_000_000, Exponent: <= 0 and >= -MaxDigits };
+
+    /// <summary>The coefficient and the power of ten are exact floats, so their quotient is correctly rounded.</summary>
+    public static double ToFloat(DecimalObject number) => (number.IsNegative ? -1.0 : 1.0) * number.SmallDigits / Powers[(int)-number.Exponent];
+
     /// <summary>Parses ASCII digits with an optional minus sign and decimal point.</summary>
-    public static DecimalObject? Parse(ReadOnlySpan<char> text)
+    /// <returns>The coefficient, or -1 for any other text.</returns>
+    public static long Parse(ReadOnlySpan<char> text, out bool isNegative, out int places)
     {
-        bool isNegative = text.StartsWith('-');
+        (isNegative, places) = (text.StartsWith('-'), 0);
         if (isNegative) text = text[1..];
-        if (text.Length > MaxDigits || text is "" or ".") return null;
+        if (text.Length > MaxDigits || text is "" or ".") return -1;
         long digits = 0;
         int point = -1;
         for (int index = 0; index < text.Length; index++)
         {
             if (char.IsAsciiDigit(text[index])) digits = 10 * digits + text[index] - '0';
             else if (text[index] == '.' && point < 0) point = index;
-            else return null;
+            else return -1;
         }
-        return DecimalObject.Small(isNegative, digits, point < 0 ? 0 : point + 1 - text.Length);
+        if (point >= 0) places = text.Length - point - 1;
+        return digits;
     }
 
     /// <summary>Appends zeros to a coefficient. Returns -1 if it is -1 or becomes too long.</summary>

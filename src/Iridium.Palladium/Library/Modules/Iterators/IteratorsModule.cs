@@ -14,8 +14,10 @@ internal static class IteratorsModule
             { "chain_containers", "containers, /", ChainIterator.Create },
             { "slice_container", "container, start, stop, /", SliceIterator.Create },
             { "pair_container", "container, /", PairwiseIterator.Create },
+            { "count", CountIterator.Type },
+            { "repeat", RepeatIterator.Type },
         };
-        var types = new Dictionary<ClassObject, MemberTable>();
+        var types = new Dictionary<ClassObject, MemberTable> { [CountIterator.Type] = CountIterator.Table, [RepeatIterator.Type] = RepeatIterator.Table };
         foreach (Choice choice in Enum.GetValues<Choice>())
         {
             ClassObject type = ChoiceIterator.Types[(int)choice];

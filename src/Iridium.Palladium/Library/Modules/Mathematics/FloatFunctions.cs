@@ -46,7 +46,7 @@ internal static class FloatFunctions
 
     /// <summary>Whether an argument must be converted to a float by a user-defined method.</summary>
     public static bool NeedsMethod(ref NativeCall call, int index) =>
-        call[index].Ref is LibraryObject or InstanceObject { Payload.IsBound: false }
+        call[index].Object is LibraryObject or InstanceObject { Payload.IsBound: false }
         && (call.Machine.FindMember(call[index], "__float__").IsBound
             || call.Machine.FindMember(call[index], "__index__").IsBound);
 

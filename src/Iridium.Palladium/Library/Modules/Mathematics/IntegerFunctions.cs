@@ -45,6 +45,11 @@ internal static class IntegerFunctions
 
     public static Value Gcd(ref NativeCall call)
     {
+        if (call.Object<TupleObject>(0).Items is [{ IsInteger: true, Bits: > long.MinValue } first, { IsInteger: true, Bits: > long.MinValue } second])
+        {
+            call.Work(2);
+            return Gcd(Math.Abs(first.Bits), Math.Abs(second.Bits));
+        }
         BigInteger result = 0;
         foreach (Value number in call.Object<TupleObject>(0).Items)
         {
@@ -52,6 +57,19 @@ internal static class IntegerFunctions
             result = IntegerArithmetic.GreatestCommonDivisor(call.Meter, result, other);
         }
         return call.NewInteger(result);
+    }
+
+    /// <summary>Stein's algorithm, which needs no division.</summary>
+    private static long Gcd(long left, long right)
+    {
+        if (left == 0 || right == 0) return left | right;
+        int twos = BitOperations.TrailingZeroCount(left | right);
+        for (left >>= BitOperations.TrailingZeroCount(left); right != 0;)
+        {
+            right >>= BitOperations.TrailingZeroCount(right);
+            (left, right) = (Math.Min(left, right), Math.Abs(right - left));
+        }
+        return left << twos;
     }
 
     public static Value Lcm(ref NativeCall call)
@@ -73,6 +91,8 @@ internal static class IntegerFunctions
 
     public static Value Root(ref NativeCall call)
     {
+        // A float's root is exact enough in this range.
+        if (call[0] is { IsInteger: true, Bits: >= 0 and < 1L << 50 }) return (long)Math.Sqrt(call[0].Bits);
         BigInteger number = Read(call[0]);
         if (number.Sign < 0) return call.Raise(ErrorKind.ValueError, "isqrt() argument must be nonnegative");
         if (number.IsZero) return 0;

@@ -108,14 +108,11 @@ internal static class MathModule
 
     private static Value Round(ref NativeCall call, string method, Func<double, double> round)
     {
+        if (call[0].IsFloat && Math.Abs(call[0].Float) < 9e18) return (long)round(call[0].Float);
         Value value = PlainData.Unwrap(call[0]);
         if (call[0].Ref is InstanceObject instance && instance.Class.FindUserMember(method).IsBound)
             return call.Call(call.Machine.FindMember(call[0], method), instance);
-        if (value.IsFloat)
-        {
-            double number = round(value.Float);
-            return Math.Abs(number) < 9e18 ? (long)number : Value.Of(Formatting.NumberText.ToInteger(number));
-        }
+        if (value.IsFloat) return Value.Of(Formatting.NumberText.ToInteger(round(value.Float)));
         if (value.IsIntegral) return value.Bits;
         if (value.Ref is BigIntegerObject) return value;
         Value own = call.Machine.FindMember(value, method);

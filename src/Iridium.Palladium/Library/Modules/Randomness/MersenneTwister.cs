@@ -113,11 +113,13 @@ internal sealed class MersenneTwister
 
     private void Regenerate()
     {
-        for (int index = 0; index < Words; index++)
-        {
-            uint word = _state[index] & 0x8000_0000 | _state[(index + 1) % Words] & 0x7FFF_FFFF;
-            _state[index] = _state[(index + Distance) % Words] ^ word >> 1 ^ ((word & 1) == 0 ? 0 : 0x9908_B0DF);
-        }
+        uint[] state = _state;
+        for (int index = 0; index < Words - Distance; index++) state[index] = state[index + Distance] ^ Twist(state[index], state[index + 1]);
+        for (int index = Words - Distance; index < Words - 1; index++) state[index] = state[index + Distance - Words] ^ Twist(state[index], state[index + 1]);
+        state[Words - 1] = state[Distance - 1] ^ Twist(state[Words - 1], state[0]);
         Index = 0;
     }
+
+    /// <remarks>A branch on the random low bit would be mispredicted half of the time.</remarks>
+    private static uint Twist(uint word, uint next) => (word & 0x8000_0000 | next & 0x7FFF_FFFF) >> 1 ^ (next & 1) * 0x9908_B0DF;
 }

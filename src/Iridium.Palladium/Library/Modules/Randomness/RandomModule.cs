@@ -108,6 +108,11 @@ internal static class RandomModule
     private static Value Range(ref NativeCall call)
     {
         MersenneTwister twister = Self(ref call).Twister;
+        if (!call.Has(3) && call[1].IsInteger)
+        {
+            if (call[2].IsNone && call[1].Bits > 0) return twister.NextBelow(call[1].Bits);
+            if (call[2].IsInteger && call[2].Bits > call[1].Bits && call[2].Bits - call[1].Bits > 0) return call[1].Bits + twister.NextBelow(call[2].Bits - call[1].Bits);
+        }
         BigInteger start = Integer(ref call, 1);
         if (call[2].IsNone)
         {

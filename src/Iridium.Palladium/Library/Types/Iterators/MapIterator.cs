@@ -33,22 +33,9 @@ internal sealed class MapIterator(Value function, Value[] sources) : NativeItera
         return call.Call(_function, items);
     }
 
-    /// <summary>Calls conversions such as <c>int</c> and <c>str.strip</c> directly on scalars, because a deferred call costs far more.</summary>
-    private Value Apply(ref NativeCall call, Value item)
-    {
-        if (item.Object is not null) return call.Call(_function, item);
-        bool isClass = _function.Ref == Classes.Int || _function.Ref == Classes.Float || _function.Ref == Classes.Str;
-        NativeFunction? native = isClass ? call.Machine.FindMember((ClassObject)_function.Ref!, "__new__").Ref as NativeFunction
-            : _function.Ref is NativeFunction function
-                && (function.IsMethod ? function.Receiver == Classes.Of(item) : function is { Owner: "math" } or { Owner: "", Name: "len" or "abs" or "ord" or "chr" })
-                ? function : null;
-        Span<Value> arguments = [isClass ? _function : item, item, default, default];
-        int count = isClass ? 2 : 1;
-        if (native is null || native.Parameters.Count > arguments.Length || !native.Parameters.TryComplete(arguments, ref count)) return call.Call(_function, item);
-        call.Work(1 + native.Price);
-        var direct = new NativeCall(call.Machine, ref arguments[0], count, native);
-        return native.Code(ref direct);
-    }
+    private Value Apply(ref NativeCall call, Value item) => _function.Ref is not FunctionObject
+        && DirectCalls.TryApply(ref call, _function, item) is var result && (result.IsBound || call.Machine.Outcome != NativeOutcome.Nothing)
+            ? result : call.Call(_function, item);
 
     private static Value New(ref NativeCall call)
     {

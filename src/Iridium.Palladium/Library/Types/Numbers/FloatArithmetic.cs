@@ -6,13 +6,9 @@ namespace Iridium.Palladium.Library;
 /// <summary>Float operations where Python differs from C#.</summary>
 internal static class FloatArithmetic
 {
-    public static double Divide(double left, double right) =>
-        right == 0 ? throw new ProgramError(ErrorKind.ZeroDivisionError, "float division by zero") : left / right;
-
-    /// <summary>Floor division, with a remainder that has the sign of the divisor.</summary>
-    public static (double Quotient, double Remainder) DivMod(double left, double right, string message)
+    /// <summary>Floor division, with a remainder that has the sign of the divisor. The divisor must not be zero.</summary>
+    public static (double Quotient, double Remainder) DivMod(double left, double right)
     {
-        if (right == 0) throw new ProgramError(ErrorKind.ZeroDivisionError, message);
         double rest = left % right;
         double quotient = (left - rest) / right;
         if (rest == 0) rest = Math.CopySign(0, right);

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Numerics;
 using System.Text;
 using Iridium.Palladium.Library.Formatting;
+using Iridium.Palladium.Library.Modules.Decimals;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
@@ -38,17 +39,16 @@ internal static class FloatMembers
         AddOperation(table, "add", static (left, right) => left + right);
         AddOperation(table, "sub", static (left, right) => left - right);
         AddOperation(table, "mul", static (left, right) => left * right);
-        AddOperation(table, "truediv", static (left, right) => FloatArithmetic.Divide(left, right));
+        AddOperation(table, "truediv", static (left, right) => left / right, byZero: "float division by zero");
         AddOperation(table, "floordiv", static (left, right) =>
-            FloatArithmetic.DivMod(left, right, "float floor division by zero").Quotient, FloatPrices.OfRemainder);
-        AddOperation(table, "mod", static (left, right) =>
-            FloatArithmetic.DivMod(left, right, "float modulo by zero").Remainder, FloatPrices.OfRemainder);
+            FloatArithmetic.DivMod(left, right).Quotient, FloatPrices.OfRemainder, "float floor division by zero");
+        AddOperation(table, "mod", static (left, right) => FloatArithmetic.DivMod(left, right).Remainder, FloatPrices.OfRemainder, "float modulo by zero");
         AddOperation(table, "pow", FloatArithmetic.Power, FloatPrices.OfPower);
         AddOperation(table, "divmod", static (left, right) =>
         {
-            (double quotient, double rest) = FloatArithmetic.DivMod(left, right, "float divmod()");
-            return new TupleObject([quotient, rest]);
-        }, FloatPrices.OfRemainder);
+            (double quotient, double rest) = FloatArithmetic.DivMod(left, right);
+            return new TupleObject(quotient, rest);
+        }, FloatPrices.OfRemainder, "float divmod()");
         Comparisons.AddTo(table, PlainData.IsNumber);
         Comparisons.AddHash(table);
         table.AddClassMethod("fromhex", "cls, string, /", static (ref call) =>
@@ -58,17 +58,18 @@ internal static class FloatMembers
         return table;
     }
 
-    private static void AddOperation(MemberTable table, string name, Operation operation, Func<double, double, int>? price = null)
+    private static void AddOperation(MemberTable table, string name, Operation operation, Func<double, double, int>? price = null, string? byZero = null)
     {
         string parameters = name == "pow" ? "self, value, mod=None, /" : "self, value, /";
         table.Add($"__{name}__", parameters, (ref call) =>
-            TryFloat(call[1], out double other) ? Apply(call.Meter, call.Float(0), other) : SingletonObject.NotImplemented);
+            TryFloat(call[1], out double other) ? Apply(ref call, call.Float(0), other) : SingletonObject.NotImplemented);
         table.Add($"__r{name}__", parameters, (ref call) =>
-            TryFloat(call[1], out double other) ? Apply(call.Meter, other, call.Float(0)) : SingletonObject.NotImplemented);
+            TryFloat(call[1], out double other) ? Apply(ref call, other, call.Float(0)) : SingletonObject.NotImplemented);
 
-        Value Apply(Meter meter, double left, double right)
+        Value Apply(ref NativeCall call, double left, double right)
         {
-            if (price is not null) meter.Work(price(left, right));
+            if (right == 0 && byZero is not null) return call.Raise(ErrorKind.ZeroDivisionError, byZero);
+            if (price is not null) call.Work(price(left, right));
             return operation(left, right);
         }
     }
@@ -84,6 +85,8 @@ internal static class FloatMembers
     private static Value New(ref NativeCall call)
     {
         ClassObject type = call.Object<ClassObject>(0);
+        if (call[1].IsFloat || call[1].IsIntegral) return Payloads.Give(ref call, type, call.Float(1));
+        if (call[1].Ref is string digits && TryParseShort(digits, out double parsed)) return Payloads.Give(ref call, type, parsed);
         Value value = BytesLike.Unwrap(call.Meter, call[1]);
         bool converts = call[1].Ref is InstanceObject own && own.Class.FindUserMember("__float__").IsBound;
         if (value.Ref is string or BytesObject or ByteArrayObject && !converts)
@@ -139,6 +142,15 @@ internal static class FloatMembers
         return TryParsePlain(plain.Items, out number);
     }
 
+    /// <summary>Up to 15 digits and a power of ten are both exact floats, so their quotient is correctly rounded.</summary>
+    private static bool TryParseShort(ReadOnlySpan<char> text, out double number)
+    {
+        number = 0;
+        if (text.Length > 15 || SmallDecimals.Parse(text, out bool isNegative, out int places) is not (>= 0 and var digits)) return false;
+        number = (isNegative ? -1.0 : 1.0) * digits / SmallDecimals.Powers[places];
+        return true;
+    }
+
     private static bool TryParsePlain(ReadOnlySpan<char> text, out double number)
     {
         while (!text.IsEmpty && Characters.IsSpace(text[0])) text = text[1..];
@@ -170,6 +182,14 @@ internal static class FloatMembers
         call.Work(6 + (Math.Abs(places) + (number == 0 ? 0 : Math.Abs(Math.ILogB(number)) / 3)) / 4);
         return RoundTo(number, (int)places) is var rounded && double.IsInfinity(rounded)
             ? call.Raise(ErrorKind.OverflowError, "rounded value too large to represent") : rounded;
+    }
+
+    /// <summary>Like <see cref="RoundTo"/>, for the usual amounts and few places.</summary>
+    public static bool TryRoundQuickly(double number, long places, out double rounded)
+    {
+        long digits = Digits.ScaleQuickly(number, places);
+        rounded = digits < 0 ? 0 : Math.CopySign((double)digits / SmallDecimals.Powers[(int)places], number);
+        return digits >= 0;
     }
 
     /// <summary>Rounds the exact value, not the product with a power of ten.</summary>

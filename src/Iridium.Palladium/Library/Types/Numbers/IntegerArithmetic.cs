@@ -31,10 +31,9 @@ internal static class IntegerArithmetic
 
     /// <summary>Floor division, with a remainder that has the sign of the divisor.</summary>
     /// <exception cref="ProgramError">ZeroDivisionError.</exception>
-    public static (BigInteger Quotient, BigInteger Remainder) Divide(
-        Meter meter, BigInteger left, BigInteger right, string message = "integer division or modulo by zero")
+    public static (BigInteger Quotient, BigInteger Remainder) Divide(Meter meter, BigInteger left, BigInteger right)
     {
-        if (right.IsZero) throw new ProgramError(ErrorKind.ZeroDivisionError, message);
+        if (right.IsZero) throw new ProgramError(ErrorKind.ZeroDivisionError, "integer division or modulo by zero");
         long bits = left.GetBitLength();
         Charge(meter, bits, Cost(Math.Max(0, bits - right.GetBitLength()), right.GetBitLength()) * 2);
         (BigInteger quotient, BigInteger rest) = BigInteger.DivRem(left, right);

@@ -7,6 +7,8 @@ namespace Iridium.Palladium.Library;
 /// <summary>The methods of <c>int</c>. The VM handles 64-bit arithmetic itself.</summary>
 internal static class IntegerMembers
 {
+    private const string DivisionByZero = "integer division or modulo by zero";
+
     private delegate BigInteger Operation(Meter meter, BigInteger left, BigInteger right);
 
     public static MemberTable Table { get; } = MakeTable();
@@ -39,8 +41,10 @@ internal static class IntegerMembers
             { "numerator", Exact },
             { "denominator", static (ref call) => 1 },
             { "conjugate", "self, /", Exact },
-            { "bit_length", "self, /", static (ref call) => BigInteger.Abs(Peek(ref call)).GetBitLength() },
-            { "bit_count", "self, /", static (ref call) => (long)BigInteger.PopCount(BigInteger.Abs(Self(ref call))) },
+            { "bit_length", "self, /", static (ref call) => call[0] is { IsInteger: true, Bits: >= 0 }
+                ? 64 - long.LeadingZeroCount(call[0].Bits) : BigInteger.Abs(Peek(ref call)).GetBitLength() },
+            { "bit_count", "self, /", static (ref call) => call[0] is { IsInteger: true, Bits: >= 0 }
+                ? long.PopCount(call[0].Bits) : (long)BigInteger.PopCount(BigInteger.Abs(Self(ref call))) },
             { "as_integer_ratio", "self, /", static (ref call) => new TupleObject([Value.Of(Self(ref call)), 1]) },
             { "is_integer", "self, /", static (ref call) => true },
             { "to_bytes", "self, /, length=1, byteorder='big', *, signed=False", ToBytes },
@@ -48,9 +52,8 @@ internal static class IntegerMembers
         AddOperation(table, "add", IntegerArithmetic.Add);
         AddOperation(table, "sub", static (meter, left, right) => IntegerArithmetic.Add(meter, left, -right));
         AddOperation(table, "mul", IntegerArithmetic.Multiply);
-        AddOperation(table, "floordiv", static (meter, left, right) => IntegerArithmetic.Divide(meter, left, right).Quotient);
-        AddOperation(table, "mod", static (meter, left, right) =>
-            IntegerArithmetic.Divide(meter, left, right, "integer modulo by zero").Remainder);
+        AddOperation(table, "floordiv", static (meter, left, right) => IntegerArithmetic.Divide(meter, left, right).Quotient, DivisionByZero);
+        AddOperation(table, "mod", static (meter, left, right) => IntegerArithmetic.Divide(meter, left, right).Remainder, "integer modulo by zero");
         AddOperation(table, "lshift", IntegerArithmetic.ShiftLeft);
         table.Add("__rshift__", "self, value, /", static (ref call) => ShiftRight(ref call, call[0], call[1]));
         table.Add("__rrshift__", "self, value, /", static (ref call) => ShiftRight(ref call, call[1], call[0]));
@@ -65,12 +68,19 @@ internal static class IntegerMembers
     }
 
     /// <summary>Adds a binary operator and its reflected form.</summary>
-    private static void AddOperation(MemberTable table, string name, Operation operation)
+    /// <param name="table">Receives the methods.</param>
+    /// <param name="name">The name without underscores.</param>
+    /// <param name="operation">The operation.</param>
+    /// <param name="byZero">For a division, the message. It is raised here, because a .NET exception takes microseconds.</param>
+    private static void AddOperation(MemberTable table, string name, Operation operation, string? byZero = null)
     {
-        table.Add($"__{name}__", "self, value, /", (ref call) => IsInteger(call[1])
-            ? Value.Of(operation(call.Meter, Self(ref call), Integer(call[1]))) : SingletonObject.NotImplemented);
-        table.Add($"__r{name}__", "self, value, /", (ref call) => IsInteger(call[1])
-            ? Value.Of(operation(call.Meter, Integer(call[1]), Self(ref call))) : SingletonObject.NotImplemented);
+        table.Add($"__{name}__", "self, value, /", (ref call) =>
+            IsInteger(call[1]) ? Apply(ref call, Self(ref call), Integer(call[1])) : SingletonObject.NotImplemented);
+        table.Add($"__r{name}__", "self, value, /", (ref call) =>
+            IsInteger(call[1]) ? Apply(ref call, Integer(call[1]), Self(ref call)) : SingletonObject.NotImplemented);
+
+        Value Apply(ref NativeCall call, BigInteger left, BigInteger right) =>
+            byZero is not null && right.IsZero ? call.Raise(ErrorKind.ZeroDivisionError, byZero) : Value.Of(operation(call.Meter, left, right));
     }
 
     private static Value ShiftRight(ref NativeCall call, Value left, Value right)
@@ -139,21 +149,28 @@ internal static class IntegerMembers
             : Value.Of(IntegerArithmetic.Power(call.Meter, value, exponent));
     }
 
-    private static Value TrueDivide(ref NativeCall call, Value left, Value right) => IsInteger(left) && IsInteger(right)
-        ? IntegerArithmetic.TrueDivide(call.Meter, Integer(left), Integer(right))
-        : SingletonObject.NotImplemented;
+    private static Value TrueDivide(ref NativeCall call, Value left, Value right) => !IsInteger(left) || !IsInteger(right) ? SingletonObject.NotImplemented
+        : Integer(right).IsZero ? call.Raise(ErrorKind.ZeroDivisionError, "division by zero")
+        : IntegerArithmetic.TrueDivide(call.Meter, Integer(left), Integer(right));
 
-    private static Value Divide(ref NativeCall call, Value left, Value right)
+    public static Value Divide(ref NativeCall call, Value left, Value right)
     {
         if (!IsInteger(left) || !IsInteger(right)) return SingletonObject.NotImplemented;
-        (BigInteger quotient, BigInteger rest) = IntegerArithmetic.Divide(call.Meter, Integer(left), Integer(right));
         call.Meter.Take(TupleObject.BytesFor(2));
-        return new TupleObject([Value.Of(quotient), Value.Of(rest)]);
+        if (left.IsInteger && right is { IsInteger: true, Bits: > 0 })
+        {
+            (long whole, long part) = Math.DivRem(left.Bits, right.Bits);
+            return part < 0 ? new TupleObject(whole - 1, part + right.Bits) : new TupleObject(whole, part);
+        }
+        if (Integer(right).IsZero) return call.Raise(ErrorKind.ZeroDivisionError, DivisionByZero);
+        (BigInteger quotient, BigInteger rest) = IntegerArithmetic.Divide(call.Meter, Integer(left), Integer(right));
+        return new TupleObject(Value.Of(quotient), Value.Of(rest));
     }
 
     private static Value New(ref NativeCall call)
     {
         ClassObject type = call.Object<ClassObject>(0);
+        if (call[1].Ref is string digits && !call.Has(2) && TryParseDigits(digits, out long number)) return Payloads.Give(ref call, type, number);
         if (!call.Has(1))
             return call.Has(2) ? call.Raise(ErrorKind.TypeError, "int() missing string argument") : Payloads.Give(ref call, type, 0);
         Value value = call.Has(2) ? PlainData.Unwrap(call[1]) : BytesLike.Unwrap(call.Meter, call[1]);
@@ -174,6 +191,18 @@ internal static class IntegerMembers
                 return Payloads.Give(ref call, type, call.Defer("int_by_method", call[1], method));
         return call.Raise(ErrorKind.TypeError,
             $"int() argument must be a string, a bytes-like object or a real number, not '{Classes.Of(call[1]).FullName}'");
+    }
+
+    private static bool TryParseDigits(string text, out long number)
+    {
+        number = 0;
+        if (text.Length is 0 or > 18) return false;
+        foreach (char digit in text)
+        {
+            if (!char.IsAsciiDigit(digit)) return false;
+            number = 10 * number + digit - '0';
+        }
+        return true;
     }
 
     private static Value Round(ref NativeCall call)

@@ -50,8 +50,7 @@ internal static class ListMembers
         // A subclass's arguments are for its __init__.
         if (!type.IsBuiltIn) return new ListObject(call.Meter, 0, type);
         if (!call.Has(1)) return new ListObject(call.Meter);
-        if (Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items))
-            return new ListObject(call.Meter, items);
+        if (Iterables.TryMakeList(ref call, call[1]) is { } list) return list;
         return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("collect", call[1]) : default;
     }
 
@@ -236,8 +235,16 @@ internal static class ListMembers
         ListObject list = Self(ref call);
         bool isReversed = call.Truth(2);
         if (call[1].IsNone && StepwiseSort.IsNeeded(call.Meter, list.Items)) return call.Defer("list_sort_in_steps", list, isReversed);
-        if (!call[1].IsNone || !Sorting.TrySort(call.Meter, list.Items, list.Items, isReversed))
-            return call.Defer("list_sort", list, call[1], isReversed);
-        return Value.None;
+        ListObject? keys = call[1].IsNone ? list : DirectCalls.TryMap(ref call, call[1], list.Items);
+        if (keys is not null && !StepwiseSort.IsNeeded(call.Meter, keys.Items) && Sorting.TrySort(call.Meter, keys.Items, list.Items, isReversed)) return Value.None;
+        return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("list_sort", list, call[1], isReversed) : default;
+    }
+
+    /// <summary>For the prelude: exchanges the contents of two lists, and returns the second.</summary>
+    public static Value SwapItems(ref NativeCall call)
+    {
+        (ListObject first, ListObject second) = (Self(ref call), call.Object<ListObject>(1));
+        (first.Array, first.Length, second.Array, second.Length) = (second.Array, second.Length, first.Array, first.Length);
+        return second;
     }
 }

@@ -129,13 +129,13 @@ internal static class DictMembers
         if (index >= 0) return dict.ItemAt(index);
         if (dict.Class.IsBuiltIn || call.Machine.FindMember(dict, "__missing__") is not { IsBound: true } missing)
             return call.Raise(new ExceptionObject(Classes.Of(ErrorKind.KeyError), call[1]));
+        if (call.Machine.IsLibraryFunction(missing, "Counter.__missing__")) return 0;
         return NewDefault(ref call, dict, missing) is { IsBound: true } item && dict.TrySet(call.Meter, call[1], item) ? item : call.Call(missing, dict, call[1]);
     }
 
     /// <summary>Calls the factory of a <c>defaultdict</c> if it is a built-in type. Otherwise it returns an unbound value.</summary>
     private static Value NewDefault(ref NativeCall call, DictObject dict, Value missing) =>
-        missing.Ref is FunctionObject { Code.QualifiedName: "defaultdict.__missing__" } function
-        && call.Machine.Program.Modules[function.Code.Module].IsLibrary && dict.Class.Mro.Length == 3 && dict.Attributes is { } attributes
+        call.Machine.IsLibraryFunction(missing, "defaultdict.__missing__") && dict.Class.Mro.Length == 3 && dict.Attributes is { } attributes
             ? EmptyValues.Create(call.Meter, attributes.Get("default_factory")) : default;
 
     private static Value SetItem(ref NativeCall call) => Self(ref call).TrySet(call.Meter, call[1], call[2])

@@ -47,7 +47,7 @@ internal static class Characters
     public static int CodeBefore(ReadOnlySpan<char> text, int offset) =>
         CodeAt(text, offset > 1 && CodePoints.IsPair(text, offset - 2) ? offset - 2 : offset - 1);
 
-    public static bool IsLetter(int code) => UnicodeVersion.CategoryOf(code) <= UnicodeCategory.OtherLetter;
+    public static bool IsLetter(int code) => code < 0x80 ? char.IsAsciiLetter((char)code) : UnicodeVersion.CategoryOf(code) <= UnicodeCategory.OtherLetter;
 
     public static bool IsLower(int code) => code < 0x80 ? code is >= 'a' and <= 'z'
         : UnicodeVersion.CategoryOf(code) == UnicodeCategory.LowercaseLetter || IsWithin(OtherLower, code);
@@ -68,10 +68,10 @@ internal static class Characters
         code < 0x80 ? code is >= '0' and <= '9' ? code - '0' : -1 : Look(code, CharUnicodeInfo.GetDecimalDigitValue);
 
     /// <summary>Returns the value of a digit, including superscript and enclosed ones such as ² and ①, or -1.</summary>
-    public static int DigitOf(int code) => Look(code, CharUnicodeInfo.GetDigitValue);
+    public static int DigitOf(int code) => code < 0x80 ? DecimalOf(code) : Look(code, CharUnicodeInfo.GetDigitValue);
 
-    public static bool IsNumeric(int code) =>
-        Look(code, static (text, index) => CharUnicodeInfo.GetNumericValue(text, index) == -1 ? -1 : 1) >= 0
+    public static bool IsNumeric(int code) => code < 0x80 ? char.IsAsciiDigit((char)code)
+        : Look(code, static (text, index) => CharUnicodeInfo.GetNumericValue(text, index) == -1 ? -1 : 1) >= 0
         || code < 0x10000 && Numerals.Contains((char)code)
         || code is 0x20001 or 0x20064 or 0x200E2 or 0x20121 or 0x2092A or 0x20983 or 0x2098C or 0x2099C or 0x20AEA or 0x20AFD
             or 0x20B19 or 0x22390 or 0x22998 or 0x23B1B or 0x2626D;
@@ -81,7 +81,8 @@ internal static class Characters
         && code is not (0x37A or 0xE33 or 0xEB3 or 0x2E2F or 0xFF9E or 0xFF9F or >= 0xFC5E and <= 0xFC63 or 0xFDFA or 0xFDFB)
         && !(code is >= 0xFE70 and <= 0xFE7E && code % 2 == 0);
 
-    public static bool ContinuesIdentifier(int code) => code is 0xB7 or 0x387 or 0x30FB or 0x200C or 0x200D or 0xE33 or 0xEB3
+    public static bool ContinuesIdentifier(int code) => code < 0x80 ? char.IsAsciiLetterOrDigit((char)code) || code == '_'
+        : code is 0xB7 or 0x387 or 0x30FB or 0x200C or 0x200D or 0xE33 or 0xEB3
             or >= 0x1369 and <= 0x1371 or 0x19DA or 0xFF65 or 0xFF9E or 0xFF9F
         || StartsIdentifier(code) || UnicodeVersion.CategoryOf(code) is UnicodeCategory.NonSpacingMark
             or UnicodeCategory.SpacingCombiningMark or UnicodeCategory.DecimalDigitNumber or UnicodeCategory.ConnectorPunctuation;

@@ -43,17 +43,35 @@ internal static partial class StringMembers
         else buffer.AppendCode(code);
     });
 
-    private static Value Capitalize(ref NativeCall call) => Convert(ref call, static (ref buffer, text, offset) =>
+    private static Value Capitalize(ref NativeCall call) => Ascii.IsValid(call.String(0)) ? RaiseInitials(ref call, ofWords: false) : Convert(ref call, static (ref buffer, text, offset) =>
     {
         if (offset == 0) Casing.AppendTitle(ref buffer, Characters.CodeAt(text, 0));
         else Casing.AppendLower(ref buffer, text, offset);
     });
 
-    private static Value Title(ref NativeCall call) => Convert(ref call, static (ref buffer, text, offset) =>
+    private static Value Title(ref NativeCall call) => Ascii.IsValid(call.String(0)) ? RaiseInitials(ref call, ofWords: true) : Convert(ref call, static (ref buffer, text, offset) =>
     {
         if (offset > 0 && Characters.IsCased(Characters.CodeBefore(text, offset))) Casing.AppendLower(ref buffer, text, offset);
         else Casing.AppendTitle(ref buffer, Characters.CodeAt(text, offset));
     });
+
+    /// <summary>Makes ASCII text lowercase, except for its first character or the first letter of each word.</summary>
+    private static Value RaiseInitials(ref NativeCall call, bool ofWords)
+    {
+        string text = call.String(0);
+        call.Meter.Loop(text.Length);
+        return call.Meter.NewString(text.Length, (text, ofWords), static (room, state) =>
+        {
+            bool isInitial = true;
+            for (int index = 0; index < room.Length; index++)
+            {
+                char unit = state.text[index];
+                bool isLetter = char.IsAsciiLetter(unit);
+                room[index] = !isLetter ? unit : (char)(isInitial ? unit & ~0x20 : unit | 0x20);
+                isInitial = state.ofWords && !isLetter;
+            }
+        });
+    }
 
     /// <summary>Creates a mapped string of the same length.</summary>
     private static Value Map(ref NativeCall call, string text, MapAscii map)
@@ -137,6 +155,7 @@ internal static partial class StringMembers
     private static Value All(ref NativeCall call, Func<int, bool> kind)
     {
         string text = call.String(0);
+        if (text.Length == 1) return kind(text[0]);
         for (int offset = 0, paid = 0; offset < text.Length; offset += CodePoints.IsPair(text, offset) ? 2 : 1)
         {
             // In blocks, because the first characters often decide.

@@ -149,13 +149,14 @@ internal static partial class StringMembers
         {
             for (int index = 0; index < state.Items.Length; index++)
             {
-                if (index > 0)
+                if (index > 0 && state.Separator.Length > 0)
                 {
                     state.Separator.CopyTo(room);
                     room = room[state.Separator.Length..];
                 }
                 string text = state.Items[index].Ref as string ?? (string)PlainData.Unwrap(state.Items[index]).Ref!;
-                text.CopyTo(room);
+                if (text.Length == 1) room[0] = text[0];
+                else text.CopyTo(room);
                 room = room[text.Length..];
             }
         });

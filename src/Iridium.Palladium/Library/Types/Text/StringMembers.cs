@@ -131,8 +131,16 @@ internal static partial class StringMembers
             return Piece(ref call, text.AsSpan(start, points.OffsetOf(text, range.Start + range.Count) - start));
         }
         call.Work(range.Count);
-        var buffer = new Formatting.TextBuffer(call.Meter);
         bool isSimple = points.IsSimple(text);
+        if (isSimple && range.Step == -1 && range.Count == length)
+        {
+            return call.Meter.NewString(length, text, static (room, text) =>
+            {
+                text.CopyTo(room);
+                room.Reverse();
+            });
+        }
+        var buffer = new Formatting.TextBuffer(call.Meter);
         for (int done = 0, index = range.Start; done < range.Count; done++, index += range.Step)
         {
             if (isSimple) buffer.Append(text[index]);
