@@ -13,7 +13,7 @@ public interface IBackstop
     /// <summary>Called before the first instruction of a slice.</summary>
     void BeginSlice();
 
-    /// <summary>Called after each native function, periodically during a long one, and at the end of a slice. It must be cheap.</summary>
+    /// <summary>Called after every few native functions, periodically during a long one, and at the end of a slice. It must be cheap.</summary>
     /// <param name="fuel">The fuel charged since <see cref="BeginSlice"/>.</param>
     /// <param name="bytes">The memory charged since <see cref="BeginSlice"/>, including what is garbage by now.</param>
     /// <exception cref="HostFailureException">The slice has taken far more than was charged.</exception>

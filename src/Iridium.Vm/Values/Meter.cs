@@ -160,6 +160,15 @@ public sealed class Meter
     /// </summary>
     internal void TakeFromRoom(long bytes) => Used += bytes;
 
+    /// <summary>Does both <see cref="HasRoom"/> and <see cref="TakeFromRoom"/>, if the allocation is small enough to cost no fuel.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal bool TryTakeFreely(long bytes)
+    {
+        if (bytes >= FreeBytes - BytesPerFuel || !HasRoom(bytes)) return false;
+        TakeFromRoom(bytes);
+        return true;
+    }
+
     /// <summary>Charges for memory that is dropped before the current step ends. A step may use as much of it as the limit, in all.</summary>
     /// <exception cref="ProgramError">There is not enough: a MemoryError.</exception>
     internal void TakeScratch(long bytes)

@@ -36,6 +36,9 @@ internal ref struct NativeCall
     /// <summary>The number of parameters.</summary>
     public int Count { get; }
 
+    /// <summary>The arguments, in the order of the parameters.</summary>
+    public readonly Span<Value> Arguments => System.Runtime.InteropServices.MemoryMarshal.CreateSpan(ref _arguments, Count);
+
     public readonly Value this[int index]
     {
         get

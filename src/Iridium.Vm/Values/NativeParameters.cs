@@ -14,6 +14,9 @@ internal sealed record NativeParameters(
     /// <summary>The minimum number of positional arguments for which binding only has to append defaults.</summary>
     private readonly int _minArguments = TakesRest || TakesKeywords ? int.MaxValue : Array.LastIndexOf(Required, true) + 1;
 
+    /// <summary>Whether <see cref="TryComplete"/> would succeed within a number of registers.</summary>
+    public bool NeedsOnlyDefaults(int count, int room) => count >= _minArguments && count <= Positional && Defaults.Length <= room;
+
     /// <summary>Appends defaults to arguments that were all passed by position.</summary>
     /// <returns>False if the call needs full binding.</returns>
     public bool TryComplete(Span<Value> arguments, ref int count)

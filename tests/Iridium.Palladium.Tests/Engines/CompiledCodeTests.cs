@@ -106,7 +106,7 @@ public sealed class CompiledCodeTests
     {
         string[] lines = ["box.a = box.b + n * 3", "items[n % 2] = items[0] + 1.5", "box.add(len(items))", "n = n + 7 // (n + 2)"];
         var source = new System.Text.StringBuilder("def deep(n, box, items):\n    if n == 0:\n        return 0\n    size = n\n");
-        for (int line = 0; line < 90; line++) source.Append($"    {lines[line % lines.Length]}\n");
+        for (int line = 0; line < 60; line++) source.Append($"    {lines[line % lines.Length]}\n");
         source.Append("""
                 return deep(size - 1, box, items) + 1
 
@@ -163,7 +163,7 @@ public sealed class CompiledCodeTests
         long TranslateMain()
         {
             var waiting = new Queue<Action>();
-            new JitEngine(waiting.Enqueue, hotFuel: 1).Run(new Machine(Verify(script)), 100, []);
+            new JitEngine(waiting.Enqueue, hotFuel: 1).Run(new Machine(Verify(script)), 100_000, []);
             Action compile = Assert.Single(waiting);
             long before = System.Runtime.JitInfo.GetCompiledMethodCount(currentThread: true);
             compile();

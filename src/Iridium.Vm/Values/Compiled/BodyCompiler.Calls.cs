@@ -3,230 +3,313 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
 
-/// <remarks>Calls and returns.</remarks>
+/// <remarks>Calls, returns and generators.</remarks>
 internal sealed unsafe partial class BodyCompiler
 {
-    /// <summary>
-    /// Keeps a function that is fetched only to be called out of its register, which saves two write barriers. Emits
-    /// everything up to the call if only arguments are in between. Any slow path first stores the function in its
-    /// register and continues in the regular code that follows.
-    /// </summary>
-    private void TryWriteHeld(int index, Op* op)
+    private void JumpUnlessDirect(Label label)
     {
-        int call = FindCall(index, op);
-        if (call < 0) return;
-        Label plain = _il.DefineLabel();
-        if (op->Plain == Opcode.Getglobal) FetchGlobalFunction(op->D, plain);
+        Load(Argument.Entry);
+        Load(0);
+        Emit(OpCodes.Bge, label);
+    }
+
+    /// <summary>Begins a direct call: copies the arguments and the captured cells, and pushes the frame.</summary>
+    private void WriteCallProlog(Label decline)
+    {
+        (Label bind, Label isBound) = (NewLabel(), NewLabel());
+        LoadFrameSize();
+        CallMachine(nameof(ValueMachine.HasRoomForCall));
+        Emit(OpCodes.Brfalse, decline);
+        if (_body.FirstCell == _body.Positional)
+        {
+            Load(Argument.Entry);
+            Load(DirectCall.SignatureMask);
+            Emit(OpCodes.And);
+            Load(DirectCall.Of(_body.Positional, 0, needsBinding: false));
+            Emit(OpCodes.Bne_Un, bind);
+            Load(Argument.Arguments);
+            Store(_place);
+            for (int offset = 0; offset < _body.Positional * Op.Bytes; offset += Op.Bytes) SetFromPlace(offset, offset);
+            Load(Argument.Callee);
+            Store(_object);
+            Go(isBound);
+        }
+        Mark(bind);
+        Load(Argument.Machine);
+        Pointer(0);
+        foreach (Argument argument in (ReadOnlySpan<Argument>)[Argument.Callee, Argument.Arguments, Argument.Call, Argument.Entry]) Load(argument);
+        CallMachine(nameof(ValueMachine.BindDirect));
+        Store(_object, decline);
+        Mark(isBound);
+        for (int cell = 0; cell < _body.Code.Captures.Length; cell++)
+        {
+            SetObject((_body.FirstCell + cell) * Op.Bytes, () =>
+            {
+                Load(_object, Field<FunctionObject>(nameof(FunctionObject.Cells)));
+                Load(cell);
+                Emit(OpCodes.Ldelem_Ref);
+            });
+        }
+        LoadFrameSize();
+        Load(Argument.Call);
+        Load(_body.Start);
+        CallMachine(nameof(ValueMachine.PushDirect));
+        Store(_depth);
+        Arrive(0);
+
+        void LoadFrameSize()
+        {
+            Load(Argument.Machine);
+            Pointer(0);
+            Load(Argument.Entry);
+            Load(_body.Registers);
+        }
+    }
+
+    /// <summary>Begins the direct resumption of a generator.</summary>
+    private void WriteResumeProlog(Label decline)
+    {
+        Load(Argument.Machine);
+        Pointer(0);
+        foreach (Argument argument in (ReadOnlySpan<Argument>)[Argument.Callee, Argument.Call, Argument.Entry]) Load(argument);
+        CallMachine(nameof(ValueMachine.ResumeDirect));
+        Store(_at);
+        Load(_at);
+        Load(0);
+        Emit(OpCodes.Blt, decline);
+        Load(Argument.Machine, Field<ValueMachine>(nameof(ValueMachine.Depth)));
+        Store(_depth);
+        Load(Argument.Machine, Budget);
+        Load(Argument.Machine, Field<ValueMachine>(nameof(ValueMachine.Next)));
+        Emit(OpCodes.Conv_U8);
+        Emit(OpCodes.Ble, _suspend);
+        Go(_dispatch);
+    }
+
+    /// <summary>The code that every RETURN jumps to, with its result in <see cref="_value"/>.</summary>
+    private void WriteReturn(Label exit)
+    {
+        Label indirect = NewLabel();
+        Mark(_return);
+        if (_body.AllowsDirectCalls)
+        {
+            JumpUnlessDirect(indirect);
+            Load(Argument.Machine);
+            Load(_depth);
+            LoadCurrentInstruction();
+            Load(_value, ValueRef);
+            CallMachine(nameof(ValueMachine.TryPopDirect));
+            Emit(OpCodes.Brfalse, indirect);
+            Load(_value);
+            Emit(OpCodes.Ret);
+        }
+        Mark(indirect);
+        Load(Argument.Machine);
+        LoadCurrentInstruction();
+        Load(_value);
+        CallMachine(nameof(ValueMachine.PerformReturn));
+        Go(exit);
+
+        void LoadCurrentInstruction()
+        {
+            Load(_body.Start);
+            Load(_at);
+            Load(Op.Bytes);
+            Emit(OpCodes.Mul);
+            Emit(OpCodes.Conv_U);
+            Emit(OpCodes.Add);
+        }
+    }
+
+    private void WriteCall(int index, Op* op, Seen seen)
+    {
+        int first = op->A + Op.Bytes;
+        if (op->C == 0) WriteCallees(index, op, seen, first, op->B);
         else
         {
-            CallWithMachine(nameof(FastPaths.MethodOf), op->A, op->B, op->E);
-            Store(_function, plain);
+            // After METHOD, the register that follows the callee holds the receiver or is unbound.
+            WriteCase(seen, Seen.Receiver, otherwise => WriteVariant(OpCodes.Brfalse, first, op->B + 1, otherwise));
+            WriteCase(seen, Seen.NoReceiver, otherwise => WriteVariant(OpCodes.Brtrue, first + Op.Bytes, op->B, otherwise));
         }
-        _held = op->A;
-        for (int argument = index + 1; argument < call; argument++) WriteArgument(argument, _body.Start + argument);
-        WriteCall(call, _body.Start + call);
-        _held = -1;
-        _il.MarkLabel(plain);
+        WriteOtherwise(index, seen);
+
+        void WriteVariant(OpCode skip, int firstArgument, int count, Label otherwise)
+        {
+            LoadRef(first);
+            Emit(skip, otherwise);
+            WriteCallees(index, op, seen, firstArgument, count);
+        }
     }
 
-    private void FetchGlobalFunction(int slot, Label none)
+    private void WriteCallees(int index, Op* op, Seen seen, int first, int count)
     {
-        Label found = _il.DefineLabel();
-        Label other = Cold(() =>
+        bool hasNames = op->D >= 0;
+        WriteCase(seen, Seen.Function, otherwise =>
         {
-            Fetch(nameof(FastPaths.FunctionOf), none);
-            _il.Emit(OpCodes.Br, found);
+            Require<FunctionObject>(op->A, otherwise);
+            LoadCodeOfFunction(otherwise);
+            CallDirectly(hasNames, storesResult: true);
         });
-        Fetch(nameof(FastPaths.GlobalObject), other);
-        _il.Emit(OpCodes.Ldloc, _function);
-        Require(nameof(FastPaths.IsFunction), other);
-        _il.MarkLabel(found);
-
-        void Fetch(string fast, Label ifNull)
+        WriteCase(seen, Seen.BoundMethod, otherwise => CallThrough<BoundMethod>(nameof(FastPaths.CodeOfMethod), otherwise));
+        WriteCase(seen, Seen.Constructor, otherwise => CallThrough<ClassObject>(nameof(FastPaths.CodeOfInitializer), otherwise));
+        if (hasNames) return;
+        WriteCase(seen, Seen.Native, otherwise =>
         {
-            LoadMachine();
-            _il.Emit(OpCodes.Ldc_I4, slot);
-            _il.Emit(OpCodes.Call, Member(fast));
-            Store(_function, ifNull);
+            Require<NativeFunction>(op->A, otherwise);
+            WriteBuiltIn(index, op, first, count);
+            Perform(nameof(ValueMachine.PerformNative));
+        });
+        WriteCase(seen, Seen.BuiltInClass, otherwise =>
+        {
+            Require<ClassObject>(op->A, otherwise);
+            Perform(nameof(ValueMachine.PerformClass));
+        });
+        WriteCase(seen, Seen.Generator, otherwise =>
+        {
+            Require<FunctionObject>(op->A, otherwise);
+            Perform(nameof(ValueMachine.PerformGeneratorCall));
+        });
+
+        void CallThrough<T>(string codeOf, Label otherwise)
+        {
+            Require<T>(op->A, otherwise);
+            Load(_object);
+            CallFastPath(codeOf);
+            Store(_other, otherwise);
+            // A new instance is in its register before __init__ runs.
+            CallDirectly(needsBinding: true, storesResult: typeof(T) != typeof(ClassObject));
+        }
+
+        void CallDirectly(bool needsBinding, bool storesResult)
+        {
+            WriteDirectCall(index, first, DirectCall.Of(count, first / Op.Bytes, needsBinding));
+            if (storesResult) SetFromValue(op->A);
+            Arrive(index + 1);
+        }
+
+        void Perform(string method)
+        {
+            Load(Argument.Machine);
+            Load(op);
+            Pointer(op->A);
+            Pointer(first);
+            Load(count);
+            if (method != nameof(ValueMachine.PerformGeneratorCall)) Load(_localCount - first / Op.Bytes);
+            CallMachine(method);
+            ContinueIfDone(index);
         }
     }
 
-    /// <returns>The index of the call that consumes the instruction's result, or -1.</returns>
-    private int FindCall(int index, Op* op)
+    /// <summary>Emits the inline implementation of the native function in <see cref="_object"/>, if the call has had one. It falls through otherwise.</summary>
+    private void WriteBuiltIn(int index, Op* op, int first, int count)
     {
-        for (int next = index + 1; next < _body.Code.Length; next++)
+        FastPath builtIn = _feedback[index].BuiltIn;
+        if (FastPaths.NameOf(builtIn, count) is not { } fastPath) return;
+        Label otherwise = NewLabel();
+        Load(_object, Field<NativeFunction>(nameof(NativeFunction.FastPath)));
+        Load((int)builtIn);
+        Emit(OpCodes.Bne_Un, otherwise);
+        if (builtIn == FastPath.Append)
         {
-            Op* one = _body.Start + next;
-            if (_isTarget[next]) return -1;
-            if (one->Plain == Opcode.Callv && one->A == op->A)
-                return one->D == -1 && one->C != 0 == (op->Plain == Opcode.Method) ? next : -1;
-            bool isArgument = one->Plain is Opcode.Move or Opcode.Const or Opcode.Int or Opcode.Getglobal or Opcode.Getcell or Opcode.Check
-                or Opcode.Getattr or Opcode.Getitem || one->Plain is >= Opcode.Addv and <= Opcode.Addiv;
-            if (!isArgument || one->A == op->A || one->B == op->A || one->C == op->A) return -1;
+            WriteAppend(first, first + Op.Bytes, otherwise);
+            SetNumber(op->A, None, () => Load(0L));
         }
-        return -1;
+        else
+        {
+            Load(Argument.Machine);
+            Address(first);
+            Load(count);
+            CallFastPath(fastPath);
+            SetResult(op->A, otherwise);
+        }
+        Go(Entry(index + 1));
+        Mark(otherwise);
     }
 
-    private void WriteArgument(int index, Op* op)
+    /// <summary>Loads the compiled code of the function in <see cref="_object"/> into <see cref="_other"/>.</summary>
+    private void LoadCodeOfFunction(Label ifNone)
     {
-        if (op->Plain is Opcode.Const or Opcode.Int && op->B != (byte)Opcode.Const) Constant(op);
-        else WritePlain(index, op);
+        Load(_object, Field<FunctionObject>(nameof(FunctionObject.Body)));
+        Load(Field<FunctionBody>(nameof(FunctionBody.CallCode)));
+        Store(_other, ifNone);
     }
 
-    /// <summary>Emits a direct call if the callee is compiled. The machine handles all other calls.</summary>
-    private void WriteCall(int index, Op* op)
+    /// <summary>Calls the code in <see cref="_other"/> for the callee in <see cref="_object"/>. Falls through with a result in <see cref="_value"/>.</summary>
+    private void WriteDirectCall(int index, int firstArgument, int entry)
     {
-        int count = op->B + (op->C != 0 ? 1 : 0);
-        if (_held < 0)
+        Load(_other);
+        Load(Argument.Machine);
+        Load(_object);
+        Pointer(firstArgument);
+        Load(_body.Start + index);
+        Load(entry);
+        _il.Emit(OpCodes.Callvirt, (System.Reflection.MethodInfo)Member(typeof(BodyCode), nameof(BodyCode.Invoke)));
+        Store(_value);
+        Load(_value, ValueRef);
+        Emit(OpCodes.Brfalse, _noResult);
+    }
+
+    private void WriteDirectResume(int index, ReturnKind kind, Label otherwise)
+    {
+        Require<GeneratorObject>(_body.Start[index].B, otherwise);
+        Load(_object, Field<GeneratorObject>(nameof(GeneratorObject.Body)));
+        Load(Field<FunctionBody>(nameof(FunctionBody.ResumeCode)));
+        Store(_other, otherwise);
+        WriteDirectCall(index, 0, DirectCall.Of(kind));
+    }
+
+    private void WriteYield(int index, Op* op)
+    {
+        (Label suspends, Label indirect) = (NewLabel(), NewLabel());
+        if (_body.MayYieldInPlace)
         {
-            if (op->C != 0) Try(index, nameof(FastPaths.IsBound), op->A + Op.Bytes);
-            Call(nameof(FastPaths.Object), op->A);
-            Store(_function, Slow(index));
+            Load(Argument.Machine);
+            Address(0);
+            Load(op);
+            Load(Argument.Machine, Budget);
+            CallMachine(nameof(ValueMachine.TryYieldInPlace));
+            Store(_number, suspends);
+            AddToBudget(() =>
+            {
+                Load(_number);
+                Emit(OpCodes.Neg);
+                Emit(OpCodes.Conv_I8);
+            });
+            Go(Entry(index + 1));
         }
-        (Label other, Label enter) = (_il.DefineLabel(), _il.DefineLabel());
-        // A call with keyword arguments always needs binding.
-        if (op->D != -1) _il.Emit(OpCodes.Br, other);
-        _il.Emit(OpCodes.Ldloc, _function);
-        Require(nameof(FastPaths.IsFunction), other);
-        _il.Emit(OpCodes.Ldloc, _function);
-        _il.Emit(OpCodes.Call, Member(nameof(FastPaths.CodeOf)));
-        Store(_callee, other);
-        _il.Emit(OpCodes.Ldloc, _callee);
-        _il.Emit(OpCodes.Ldc_I4, count);
-        Require(nameof(FastPaths.BeginsWith), other);
-        _il.MarkLabel(enter);
-        WritePush(op, Slow(index));
-        WriteDirectCall(index, op);
-        _il.MarkLabel(other);
-        if (op->D == -1)
-        {
-            LoadCallee();
-            _il.Emit(OpCodes.Ldc_I4, (int)op->A);
-            _il.Emit(OpCodes.Ldc_I4, count);
-            _il.Emit(OpCodes.Call, Member(nameof(FastPaths.TryNative)));
-            _il.Emit(OpCodes.Brtrue, _entries[index + 1]);
-        }
-        _il.Emit(OpCodes.Ldloc, _function);
-        Require(nameof(FastPaths.IsFunction), Slow(index));
-        LoadCallee();
+        Mark(suspends);
+        JumpUnlessDirect(indirect);
+        LoadValue(op->B);
+        Store(_value);
+        Load(_value, ValueRef);
+        Emit(OpCodes.Brfalse, indirect);
+        WriteDirectYield(op);
+        Mark(indirect);
+        Load(Argument.Machine);
         Load(op);
-        _il.Emit(OpCodes.Ldc_I4, count);
-        _il.Emit(OpCodes.Call, Member(nameof(FastPaths.Bind)));
-        _il.Emit(OpCodes.Stloc, _callee);
-        _il.Emit(OpCodes.Ldloc, _callee);
-        _il.Emit(OpCodes.Brtrue, enter);
-        _isOftenSlow[index] = true;
-        _il.Emit(OpCodes.Br, Slow(index));
+        CallMachine(nameof(ValueMachine.PerformYield));
+        Go(_continue);
     }
 
-    private void WritePush(Op* op, Label noRoom)
+    /// <summary>If this generator was resumed directly, it resumes the inner one directly too, and passes its item on.</summary>
+    private void WriteDelegate(int index, Op* op, Seen seen)
     {
-        LoadMachine();
-        _il.Emit(OpCodes.Ldloc, _depth);
-        Require(nameof(FastPaths.HasFrame), noRoom);
-        LoadWindow(op);
-        Require(nameof(FastPaths.HasRegisters), noRoom);
-        LoadWindow(op);
-        _il.Emit(OpCodes.Ldloc, _depth);
-        Load(op);
-        _il.Emit(OpCodes.Call, Member(nameof(FastPaths.Push)));
-    }
-
-    private void WriteDirectCall(int index, Op* op)
-    {
-        _il.Emit(OpCodes.Ldloc, _callee);
-        _il.Emit(OpCodes.Ldfld, typeof(CompiledBody).GetField(nameof(CompiledBody.Code), Any)!);
-        LoadMachine();
-        Call(nameof(FastPaths.At), op->A + Op.Bytes);
-        LoadFuel((index + 1) * Op.Bytes);
-        _il.Emit(OpCodes.Ldc_I4, CompiledBody.Direct);
-        _il.Emit(OpCodes.Callvirt, typeof(BodyCode).GetMethod(nameof(BodyCode.Invoke))!);
-        _il.Emit(OpCodes.Stloc, _left);
-        _il.Emit(OpCodes.Ldloc, _left);
-        _il.Emit(OpCodes.Ldc_I4_0);
-        _il.Emit(OpCodes.Conv_I8);
-        _returns[index + 1] = true;
-        _il.Emit(OpCodes.Ble, _returned[index + 1]);
-        _il.Emit(OpCodes.Ldloc, _left);
-        _il.Emit(OpCodes.Ldc_I8, (long)(index + 1) * Op.Bytes);
-        _il.Emit(OpCodes.Add);
-        _il.Emit(OpCodes.Starg_S, (byte)3);
-        Pop();
-        _il.Emit(OpCodes.Br, _entries[index + 1]);
-    }
-
-    private void LoadWindow(Op* op)
-    {
-        LoadMachine();
-        _il.Emit(OpCodes.Ldloc, _callee);
-        _il.Emit(OpCodes.Ldloc, _base);
-        _il.Emit(OpCodes.Ldc_I4, op->A / Op.Bytes + 1);
-    }
-
-    private void LoadCallee()
-    {
-        _il.Emit(OpCodes.Ldarg_2);
-        LoadMachine();
-        _il.Emit(OpCodes.Ldloc, _function);
-    }
-
-    private void Load(Op* op)
-    {
-        _il.Emit(OpCodes.Ldc_I8, (long)op);
-        _il.Emit(OpCodes.Conv_U);
-    }
-
-    /// <summary>Emits code that passes a value to a frame that called through the machine, and exits.</summary>
-    private void WriteTransfer(int index, Op* op, string method)
-    {
-        LoadMachine();
-        Load(op);
-        _il.Emit(OpCodes.Ldarg_3);
-        _il.Emit(OpCodes.Ldc_I8, (long)_body.Start);
-        _il.Emit(OpCodes.Add);
-        _il.Emit(OpCodes.Call, typeof(ValueMachine).GetMethod(method, Any)!);
-        _il.Emit(OpCodes.Brfalse, Slow(index));
-        _il.Emit(OpCodes.Ldc_I8, CompiledBody.Left);
-        _il.Emit(OpCodes.Ret);
-    }
-
-    private void WriteYieldInPlace(int index, Op* op)
-    {
-        LoadMachine();
-        _il.Emit(OpCodes.Ldarg_2);
-        Load(op);
-        LoadFuel(0);
-        _il.Emit(OpCodes.Ldc_I8, (long)_body.Start);
-        _il.Emit(OpCodes.Add);
-        _il.Emit(OpCodes.Call, typeof(ValueMachine).GetMethod(nameof(ValueMachine.TryYieldInPlace), Any)!);
-        _il.Emit(OpCodes.Stloc, _item);
-        _il.Emit(OpCodes.Ldarg_3);
-        _il.Emit(OpCodes.Ldloc, _item);
-        _il.Emit(OpCodes.Conv_I8);
-        _il.Emit(OpCodes.Sub);
-        _il.Emit(OpCodes.Starg_S, (byte)3);
-        _il.Emit(OpCodes.Ldloc, _item);
-        _il.Emit(OpCodes.Brtrue, _entries[index + 1]);
-    }
-
-    /// <summary>Emits a return to a compiled caller. Falls through for any other caller.</summary>
-    private void WriteReturn(int index, Op* op, int instructions)
-    {
-        if (_body.MakesGenerator) return;
-        Label other = _il.DefineLabel();
-        _il.Emit(OpCodes.Ldarg_S, (byte)4);
-        _il.Emit(OpCodes.Ldc_I4_0);
-        _il.Emit(OpCodes.Bge, other);
-        if (_body.Code.Handlers.Length > 0)
+        WriteCase(_body.MakesGenerator ? seen : 0, Seen.Generator, otherwise =>
         {
-            LoadMachine();
-            _il.Emit(OpCodes.Call, Member(nameof(FastPaths.IsSpecial)));
-            _il.Emit(OpCodes.Brtrue, other);
-        }
-        if (instructions == 2) Call(nameof(FastPaths.None), -Op.Bytes);
-        else Call(nameof(FastPaths.Return), op->A);
-        LoadFuel((index + instructions) * Op.Bytes);
-        _il.Emit(OpCodes.Ret);
-        _il.MarkLabel(other);
+            JumpUnlessDirect(otherwise);
+            RequireTag(op->A, None, otherwise);
+            WriteDirectResume(index, ReturnKind.Delegate, otherwise);
+            WriteDirectYield(op);
+        });
+        WritePerform(index);
+    }
+
+    private void WriteDirectYield(Op* op)
+    {
+        Load(Argument.Machine);
+        Load(op);
+        CallMachine(nameof(ValueMachine.SuspendDirect));
+        Load(_value);
+        Emit(OpCodes.Ret);
     }
 }

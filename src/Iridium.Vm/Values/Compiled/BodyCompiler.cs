@@ -1,79 +1,62 @@
-using System.Reflection;
 using System.Reflection.Emit;
-using System.Runtime.CompilerServices;
 using Iridium.Vm.Isa;
-using Iridium.Vm.Jit;
 
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Compiles a function to IL. Each instruction gets its common cases from <see cref="FastPaths"/> and a fallback to the
-/// machine. Execution can resume at any instruction, so each one is an entry point.
+/// Compiles a function to IL. Each instruction that has run gets inline code for the operands that it has seen, and leaves all
+/// others to the machine. No state is kept between instructions except in the registers, so each instruction is an entry point.
 /// </summary>
 internal sealed unsafe partial class BodyCompiler
 {
-    /// <summary>.NET does not optimize longer methods, and untrusted code must not keep the compiler busy.</summary>
-    public const int MaxInstructions = 600;
+    /// <summary>The most instructions that are translated. .NET does not optimize longer methods.</summary>
+    public const int MaxInstructions = 400;
 
-    private static readonly Type Reference = typeof(Value).MakeByRefType();
+    /// <summary>The longest function, including instructions that have never run.</summary>
+    public const int MaxLength = 2000;
 
     private readonly FunctionBody _body;
+    private readonly Feedback[] _feedback;
     private readonly ILGenerator _il;
-    private readonly Label[] _entries;
-    private readonly Label[] _slow;
-    private readonly bool[] _isSlow;
-    private readonly bool[] _isOftenSlow;
-    private readonly Label[] _returned;
-    private readonly bool[] _returns;
-    private readonly Dictionary<int, Label> _ends = [];
-    private readonly Label _execute;
-    private readonly Label _dispatch;
-    private readonly Label _resume;
-    private readonly Label _back;
-    private readonly LocalBuilder _at;
-    private readonly LocalBuilder _left;
-    private readonly LocalBuilder _depth;
-    private readonly LocalBuilder _base;
-    private readonly LocalBuilder _callee;
-    private readonly LocalBuilder _item;
-    private readonly LocalBuilder _function;
     private readonly bool[] _isTarget;
-    private readonly List<(Label Label, Action Write)> _rare = [];
+    private readonly Label?[] _entries;
+    private readonly int _localCount;
 
-    /// <summary>The register that the function held in <see cref="_function"/> belongs in, or -1.</summary>
-    private int _held = -1;
+    /// <summary>Shared code that reads the instruction from <see cref="_at"/>.</summary>
+    private readonly Label _dispatch, _fallback, _continue, _suspend, _return, _noResult;
 
-    private BodyCompiler(FunctionBody body, ILGenerator il)
+    private readonly LocalBuilder _locals, _at, _depth;
+
+    /// <summary>Temporaries within one instruction.</summary>
+    private readonly LocalBuilder _object, _other, _value, _place, _number, _x, _y, _left, _right;
+
+    private BodyCompiler(FunctionBody body, Feedback[] feedback, ILGenerator il)
     {
-        _body = body;
-        _il = il;
-        _entries = [.. Enumerable.Range(0, body.Code.Length + 1).Select(_ => il.DefineLabel())];
-        _slow = [.. _entries.Select(_ => il.DefineLabel())];
-        _returned = [.. _entries.Select(_ => il.DefineLabel())];
-        _isSlow = new bool[_entries.Length];
-        _isOftenSlow = new bool[_entries.Length];
-        _returns = new bool[_entries.Length];
-        (_execute, _dispatch, _resume, _back) = (il.DefineLabel(), il.DefineLabel(), il.DefineLabel(), il.DefineLabel());
-        _at = il.DeclareLocal(typeof(int));
-        _left = il.DeclareLocal(typeof(long));
-        _depth = il.DeclareLocal(typeof(int));
-        _base = il.DeclareLocal(typeof(int));
-        _callee = il.DeclareLocal(typeof(CompiledBody));
-        _item = il.DeclareLocal(typeof(int));
-        _function = il.DeclareLocal(typeof(object));
+        (_body, _feedback, _il) = (body, feedback, il);
         _isTarget = FindTargets(body);
+        _entries = new Label?[body.Code.Length + 1];
+        (_dispatch, _fallback, _continue, _suspend, _return, _noResult) = (NewLabel(), NewLabel(), NewLabel(), NewLabel(), NewLabel(), NewLabel());
+        (_localCount, Type locals) = Locals.For(body);
+        (_locals, _at, _depth, _number) = (il.DeclareLocal(locals), Declare<int>(), Declare<int>(), Declare<int>());
+        (_object, _other, _value, _place) = (Declare<object>(), Declare<object>(), Declare<Value>(), il.DeclareLocal(typeof(Value).MakeByRefType()));
+        (_x, _y, _left, _right) = (Declare<long>(), Declare<long>(), Declare<double>(), Declare<double>());
+
+        LocalBuilder Declare<T>() => il.DeclareLocal(typeof(T));
     }
 
-    public static CompiledBody Compile(FunctionBody body) => new(body, compiled =>
+    /// <summary>The arguments of the method: the <see cref="CompiledBody"/>, and then those of <see cref="BodyCode"/>.</summary>
+    private enum Argument : byte { Body, Machine, Callee, Arguments, Call, Entry }
+
+    public static BodyCode Compile(FunctionBody body, Feedback[] feedback, CompiledBody owner)
     {
-        var method = new DynamicMethod($"iridium_{body.Code.Name}", typeof(long),
-            [typeof(CompiledBody), typeof(ValueMachine), Reference, typeof(long), typeof(int)],
-            typeof(BodyCompiler).Module, skipVisibility: true) { InitLocals = false };
-        new BodyCompiler(body, method.GetILGenerator()).Write();
-        BodyCode code = method.CreateDelegate<BodyCode>(compiled);
-        code(null!, ref Unsafe.NullRef<Value>(), 0, 0);
+        var method = new DynamicMethod($"iridium_{body.Code.Name}", typeof(Value),
+            [typeof(CompiledBody), typeof(ValueMachine), typeof(object), typeof(Value*), typeof(Op*), typeof(int)], typeof(BodyCompiler).Module, skipVisibility: true);
+        new BodyCompiler(body, feedback, method.GetILGenerator()).Write();
+        BodyCode code = method.CreateDelegate<BodyCode>(owner);
+        // .NET translates a dynamic method at its first call, and no program's thread must wait for that.
+        code(null!, null, null, null, 0);
         return code;
-    });
+    }
 
     private static bool[] FindTargets(FunctionBody body)
     {
@@ -89,271 +72,185 @@ internal sealed unsafe partial class BodyCompiler
 
     private void Write()
     {
-        WriteBeginning();
-        for (int index = 0; index < _body.Code.Length; index++)
+        (Label adopt, Label decline, Label exit) = (NewLabel(), NewLabel(), NewLabel());
+        Load(Argument.Machine);
+        Emit(OpCodes.Brfalse, exit);
+        JumpUnlessDirect(adopt);
+        if (_body.AllowsDirectCalls) WriteCallProlog(decline);
+        else WriteResumeProlog(decline);
+        for (int index = 0; index < _feedback.Length; index++)
         {
-            _il.MarkLabel(_entries[index]);
-            Write(index, _body.Start + index);
-        }
-        // Verified code never gets here.
-        _il.MarkLabel(_entries[^1]);
-        _il.Emit(OpCodes.Ldc_I8, CompiledBody.Left);
-        _il.Emit(OpCodes.Ret);
-        foreach ((Label label, Action write) in _rare)
-        {
-            _il.MarkLabel(label);
-            write();
+            if (_feedback[index].Seen == 0) continue;
+            Mark(Entry(index));
+            SetInstruction(index);
+            Write(index, _body.Start + index, _feedback[index].Seen);
         }
         for (int index = 0; index < _entries.Length; index++)
         {
-            if (_isSlow[index] && _isOftenSlow[index]) WriteExecute(_slow[index], index);
-            else if (_isSlow[index]) WriteStub(_slow[index], index, _execute);
-            if (_returns[index]) WriteStub(_returned[index], index, _back);
+            if (_entries[index] is not { } entry || index < _feedback.Length && _feedback[index].Seen != 0) continue;
+            Mark(entry);
+            SetInstruction(index);
+            Go(_fallback);
         }
-        foreach ((int target, Label label) in _ends)
+        WriteReturn(exit);
+        WriteAdopt(adopt);
+        WriteSlowPaths(exit);
+        Mark(decline);
+        ReturnUnbound(DirectCall.Declined);
+    }
+
+    /// <summary>Continues a frame that the machine has pushed, or that an earlier slice has left.</summary>
+    private void WriteAdopt(Label adopt)
+    {
+        Mark(adopt);
+        Load(Argument.Machine);
+        Pointer(0);
+        Load(_body.Registers);
+        CallMachine(nameof(ValueMachine.Adopt));
+        Store(_depth);
+        Load(Argument.Entry);
+        Store(_at);
+        Mark(_dispatch);
+        Load(_at);
+        _il.Emit(OpCodes.Switch, [.. _feedback.Select((one, index) => one.Seen == 0 ? _fallback : Entry(index))]);
+        Go(_fallback);
+    }
+
+    private void WriteSlowPaths(Label exit)
+    {
+        Mark(_noResult);
+        Load(_value, ValueBits);
+        Emit(OpCodes.Brfalse, _continue);
+        Mark(_fallback);
+        WriteCall(nameof(CompiledBody.Fallback));
+        Mark(_continue);
+        WriteCall(nameof(CompiledBody.Continue));
+        Mark(_suspend);
+        Load(Argument.Body);
+        Load(Argument.Machine);
+        Load(_at);
+        Call(typeof(CompiledBody), nameof(CompiledBody.Suspend));
+        Mark(exit);
+        ReturnUnbound(0);
+
+        void WriteCall(string method)
         {
-            _il.MarkLabel(label);
-            Leave(target);
+            Load(Argument.Body);
+            Load(Argument.Machine);
+            Pointer(0);
+            Load(_depth);
+            if (method == nameof(CompiledBody.Fallback)) Load(_at);
+            Call(typeof(CompiledBody), method);
+            Store(_at);
+            Load(_at);
+            Load(0);
+            Emit(OpCodes.Bge, _dispatch);
+            Go(exit);
         }
-        WriteExecute();
-        WriteBack();
     }
 
-    private void WriteBeginning()
+    /// <summary>Emits an instruction. Its code ends with a jump.</summary>
+    private void Write(int index, Op* op, Seen seen)
     {
-        EagerCompilation.ReturnIfNull(_il, machineArgument: 1);
-        LoadMachine();
-        _il.Emit(OpCodes.Ldfld, typeof(ValueMachine).GetField(nameof(ValueMachine.Depth), Any)!);
-        _il.Emit(OpCodes.Stloc, _depth);
-        LoadMachine();
-        _il.Emit(OpCodes.Ldfld, typeof(ValueMachine).GetField(nameof(ValueMachine.Base), Any)!);
-        _il.Emit(OpCodes.Stloc, _base);
-        _il.Emit(OpCodes.Ldarg_S, (byte)4);
-        _il.Emit(OpCodes.Stloc, _at);
-        _il.Emit(OpCodes.Ldloc, _at);
-        _il.Emit(OpCodes.Ldc_I4_0);
-        _il.Emit(OpCodes.Bge, _dispatch);
-        for (int register = _body.FirstCell + _body.Code.Captures.Length; register < _body.Variables; register++)
-            Call(nameof(FastPaths.Clear), register * Op.Bytes);
-        JumpIfFuelRemains(0);
-        _il.MarkLabel(_dispatch);
-        _il.Emit(OpCodes.Ldloc, _at);
-        _il.Emit(OpCodes.Switch, _entries);
-        _il.Emit(OpCodes.Ldc_I8, CompiledBody.Left);
-        _il.Emit(OpCodes.Ret);
-    }
-
-    /// <summary>
-    /// Emits the shared fallback: the machine executes one instruction, then execution resumes here or exits.
-    /// </summary>
-    private void WriteExecute()
-    {
-        _il.MarkLabel(_execute);
-        Label leave = _il.DefineLabel();
-        CallExecute(nameof(CompiledBody.Execute));
-        _il.Emit(OpCodes.Ldloc, _at);
-        _il.Emit(OpCodes.Ldc_I4_0);
-        _il.Emit(OpCodes.Blt, leave);
-        _il.MarkLabel(_resume);
-        Reenter();
-        _il.Emit(OpCodes.Br, _dispatch);
-        _il.MarkLabel(leave);
-        _il.Emit(OpCodes.Ldc_I8, CompiledBody.Left);
-        _il.Emit(OpCodes.Ret);
-    }
-
-    /// <summary>
-    /// Emits a separate fallback for an instruction that nearly always needs the machine, because the CPU mispredicts
-    /// the shared indirect jump.
-    /// </summary>
-    private void WriteExecute(Label label, int index)
-    {
-        _il.MarkLabel(label);
-        Label other = _il.DefineLabel();
-        _il.Emit(OpCodes.Ldc_I4, index);
-        _il.Emit(OpCodes.Stloc, _at);
-        CallExecute(_body.Start[index].Plain == Opcode.Next ? nameof(CompiledBody.ExecuteNext) : nameof(CompiledBody.Execute));
-        _il.Emit(OpCodes.Ldloc, _at);
-        _il.Emit(OpCodes.Ldc_I4, index + 1);
-        _il.Emit(OpCodes.Bne_Un, other);
-        Reenter();
-        _il.Emit(OpCodes.Br, _entries[index + 1]);
-        _il.MarkLabel(other);
-        _il.Emit(OpCodes.Ldloc, _at);
-        _il.Emit(OpCodes.Ldc_I4_0);
-        _il.Emit(OpCodes.Bge, _resume);
-        _il.Emit(OpCodes.Ldc_I8, CompiledBody.Left);
-        _il.Emit(OpCodes.Ret);
-    }
-
-    private void CallExecute(string method)
-    {
-        _il.Emit(OpCodes.Ldarg_0);
-        LoadMachine();
-        _il.Emit(OpCodes.Ldarg_3);
-        _il.Emit(OpCodes.Ldloc, _at);
-        _il.Emit(OpCodes.Call, typeof(CompiledBody).GetMethod(method, Any)!);
-        _il.Emit(OpCodes.Stloc, _at);
-    }
-
-    private void Reenter()
-    {
-        LoadMachine();
-        _il.Emit(OpCodes.Ldfld, typeof(ValueMachine).GetField(nameof(ValueMachine.Budget), Any)!);
-        _il.Emit(OpCodes.Ldc_I8, (long)_body.Start);
-        _il.Emit(OpCodes.Sub);
-        _il.Emit(OpCodes.Starg_S, (byte)3);
-        Pop();
-    }
-
-    /// <summary>Emits the path for a direct call that exited, or that returned just as the slice ended.</summary>
-    private void WriteBack()
-    {
-        _il.MarkLabel(_back);
-        Label isOver = _il.DefineLabel();
-        _il.Emit(OpCodes.Ldloc, _left);
-        _il.Emit(OpCodes.Ldc_I8, CompiledBody.Left);
-        _il.Emit(OpCodes.Bne_Un, isOver);
-        _il.Emit(OpCodes.Ldloc, _left);
-        _il.Emit(OpCodes.Ret);
-        _il.MarkLabel(isOver);
-        Pop();
-        _il.Emit(OpCodes.Ldarg_0);
-        LoadMachine();
-        _il.Emit(OpCodes.Ldloc, _left);
-        _il.Emit(OpCodes.Ldloc, _at);
-        _il.Emit(OpCodes.Ldc_I4, Op.Bytes);
-        _il.Emit(OpCodes.Mul);
-        _il.Emit(OpCodes.Conv_I8);
-        _il.Emit(OpCodes.Add);
-        _il.Emit(OpCodes.Ldloc, _at);
-        _il.Emit(OpCodes.Call, typeof(CompiledBody).GetMethod(nameof(CompiledBody.Leave), Any)!);
-        _il.Emit(OpCodes.Ret);
-    }
-
-    private void WriteStub(Label label, int index, Label next)
-    {
-        _il.MarkLabel(label);
-        _il.Emit(OpCodes.Ldc_I4, index);
-        _il.Emit(OpCodes.Stloc, _at);
-        _il.Emit(OpCodes.Br, next);
-    }
-
-    private void Jump(int index, Op* op)
-    {
-        _il.Emit(OpCodes.Ldarg_3);
-        _il.Emit(OpCodes.Ldc_I8, (long)op->D - Op.Bytes);
-        _il.Emit(OpCodes.Add);
-        _il.Emit(OpCodes.Starg_S, (byte)3);
-        JumpIfFuelRemains(index + op->D / Op.Bytes);
-    }
-
-    /// <summary>Emits a jump with a fuel check. A slice can end at a jump or call target.</summary>
-    private void JumpIfFuelRemains(int target)
-    {
-        if (!_ends.TryGetValue(target, out Label end)) _ends[target] = end = _il.DefineLabel();
-        _il.Emit(OpCodes.Ldarg_3);
-        _il.Emit(OpCodes.Ldc_I8, (long)target * Op.Bytes);
-        _il.Emit(OpCodes.Ble, end);
-        _il.Emit(OpCodes.Br, _entries[target]);
-    }
-
-    private void Leave(int target)
-    {
-        _il.Emit(OpCodes.Ldarg_0);
-        LoadMachine();
-        _il.Emit(OpCodes.Ldarg_3);
-        _il.Emit(OpCodes.Ldc_I4, target);
-        _il.Emit(OpCodes.Call, typeof(CompiledBody).GetMethod(nameof(CompiledBody.Leave), Any)!);
-        _il.Emit(OpCodes.Ret);
-    }
-
-    private void Pop()
-    {
-        LoadMachine();
-        _il.Emit(OpCodes.Ldloc, _depth);
-        _il.Emit(OpCodes.Ldloc, _base);
-        _il.Emit(OpCodes.Call, Member(nameof(FastPaths.Pop)));
-        _il.Emit(OpCodes.Starg_S, (byte)2);
-    }
-
-    /// <summary>Defers cold code until after all the hot code.</summary>
-    private Label Cold(Action write)
-    {
-        _rare.Add((_il.DefineLabel(), write));
-        return _rare[^1].Label;
-    }
-
-    /// <summary>Returns the label of an instruction's fallback to the machine.</summary>
-    private Label Slow(int index)
-    {
-        _isSlow[index] = true;
-        int held = _held;
-        return held < 0 ? _slow[index] : Cold(() =>
+        switch (op->Plain)
         {
-            _il.Emit(OpCodes.Ldarg_2);
-            _il.Emit(OpCodes.Ldc_I4, held);
-            _il.Emit(OpCodes.Ldloc, _function);
-            _il.Emit(OpCodes.Call, Member(nameof(FastPaths.Keep)));
-            _il.Emit(OpCodes.Br, _slow[index]);
-        });
+            case Opcode.Jump: WriteJump(index); break;
+            case Opcode.Jumpf or Opcode.Jumpt: WriteBranch(index, op, seen); break;
+            case >= Opcode.Addv and <= Opcode.Addiv: WriteArithmetic(index, op, seen); break;
+            case >= Opcode.Eqv and <= Opcode.Notin or Opcode.Notv: WriteCondition(index, op, seen); break;
+            case Opcode.Getattr: WriteGetAttribute(index, op, seen); break;
+            case Opcode.Method or Opcode.Special: WriteMethod(index, op, seen); break;
+            case Opcode.Getitem: WriteGetItem(index, op, seen); break;
+            case Opcode.Setitem: WriteSetItem(index, op, seen); break;
+            case Opcode.Next: WriteNext(index, op, seen); break;
+            case Opcode.Callv: WriteCall(index, op, seen); break;
+            case Opcode.Yield: WriteYield(index, op); break;
+            case Opcode.Delegate: WriteDelegate(index, op, seen); break;
+            case Opcode.Return:
+                LoadValue(op->A);
+                Store(_value);
+                Go(_return);
+                break;
+            default:
+                if (TryWriteTransfer(op) || TryWriteFastPath(index, op)) Go(Entry(index + 1));
+                else WritePerform(index);
+                break;
+        }
     }
 
-    /// <summary>Emits a guard that tests the values on the IL stack.</summary>
-    private void Require(string fast, Label otherwise)
+    /// <summary>Has the machine execute an instruction that is known to need it.</summary>
+    private void WritePerform(int index)
     {
-        _il.Emit(OpCodes.Call, Member(fast));
-        _il.Emit(OpCodes.Brfalse, otherwise);
+        Load(Argument.Machine);
+        Load(_body.Start + index);
+        CallMachine(_body.Start[index].Plain == Opcode.Callv ? nameof(ValueMachine.PerformCall) : nameof(ValueMachine.Perform));
+        ContinueIfDone(index);
     }
 
-    private void Store(LocalBuilder local, Label ifNull)
+    private void ContinueIfDone(int index)
     {
-        _il.Emit(OpCodes.Stloc, local);
-        _il.Emit(OpCodes.Ldloc, local);
-        _il.Emit(OpCodes.Brfalse, ifNull);
+        Emit(OpCodes.Brfalse, _continue);
+        Go(Entry(index + 1));
     }
 
-    private void Try(int index, string fast, params ReadOnlySpan<int> operands)
+    /// <summary>Emits the last case of an instruction, for operands that have no inline code.</summary>
+    private void WriteOtherwise(int index, Seen seen)
     {
-        Call(fast, operands);
-        _il.Emit(OpCodes.Brfalse, Slow(index));
+        if (seen.HasFlag(Seen.Other)) WritePerform(index);
+        else Go(_fallback);
     }
 
-    private void TryWithMachine(int index, string fast, params ReadOnlySpan<int> operands)
+    /// <summary>Emits a case if the instruction has seen its operands. The case jumps to its argument if it does not apply.</summary>
+    private void WriteCase(Seen seen, Seen kinds, Action<Label> write)
     {
-        CallWithMachine(fast, operands);
-        _il.Emit(OpCodes.Brfalse, Slow(index));
+        if ((seen & kinds) == 0) return;
+        Label otherwise = NewLabel();
+        write(otherwise);
+        Mark(otherwise);
     }
 
-    private void Call(string fast, params ReadOnlySpan<int> operands)
+    /// <summary>Takes the jump of an instruction.</summary>
+    private void WriteJump(int index)
     {
-        _il.Emit(OpCodes.Ldarg_2);
-        foreach (int operand in operands) _il.Emit(OpCodes.Ldc_I4, operand);
-        _il.Emit(OpCodes.Call, Member(fast));
+        int distance = _body.Start[index].D;
+        AddToBudget(() => Load((long)distance - Op.Bytes));
+        Arrive(index + distance / Op.Bytes);
     }
 
-    private void CallWithMachine(string fast, params ReadOnlySpan<int> operands)
+    /// <summary>Continues at an instruction unless the fuel is used up. A slice can end after a jump, a call or a return.</summary>
+    private void Arrive(int index)
     {
-        _il.Emit(OpCodes.Ldarg_2);
-        LoadMachine();
-        foreach (int operand in operands) _il.Emit(OpCodes.Ldc_I4, operand);
-        _il.Emit(OpCodes.Call, Member(fast));
+        SetInstruction(index);
+        Load(Argument.Machine, Budget);
+        Load((long)(_body.Start + index));
+        Emit(OpCodes.Ble, _suspend);
+        Go(Entry(index));
     }
 
-    private void LoadMachine() => _il.Emit(OpCodes.Ldarg_1);
-
-    /// <summary>Loads the fuel that remains after the instruction at the given distance.</summary>
-    private void LoadFuel(int distance)
+    private void AddToBudget(Action loadAmount)
     {
-        _il.Emit(OpCodes.Ldarg_3);
-        _il.Emit(OpCodes.Ldc_I8, (long)distance);
-        _il.Emit(OpCodes.Sub);
+        Load(Argument.Machine);
+        Load(Argument.Machine, Budget);
+        loadAmount();
+        Emit(OpCodes.Add);
+        _il.Emit(OpCodes.Stfld, Budget);
     }
 
-    private const BindingFlags Any = BindingFlags.Static | BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
+    /// <summary>Returns the CONST that must have written a register just before an instruction, or null.</summary>
+    private Op* ConstantBefore(int index, int register)
+    {
+        Op* previous = _body.Start + index - 1;
+        return index > 0 && !_isTarget[index] && previous->Plain is Opcode.Const or Opcode.Int && previous->A == register ? previous : null;
+    }
 
-    private static MethodInfo Member(string name) => Members[name];
+    private long? IntegerBefore(int index, int register) =>
+        ConstantBefore(index, register) is var constant && constant is not null && constant->B == Special.Integer ? *(long*)&constant->D : null;
 
-    private static readonly Dictionary<string, MethodInfo> Members =
-        typeof(FastPaths).GetMethods(BindingFlags.Static | BindingFlags.Public).ToDictionary(method => method.Name);
+    private Label Entry(int index) => _entries[index] ??= NewLabel();
+
+    private void SetInstruction(int index)
+    {
+        Load(index);
+        Store(_at);
+    }
 }

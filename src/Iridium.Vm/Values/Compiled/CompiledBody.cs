@@ -1,145 +1,164 @@
+using System.Runtime.CompilerServices;
 using Iridium.Vm.Execution;
-using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>Runs a compiled function from one of its instructions.</summary>
-/// <param name="machine">The machine, whose current frame is this function's.</param>
-/// <param name="r">The frame's registers.</param>
-/// <param name="fuel">
-/// The remaining fuel, scaled by <see cref="Op.Bytes"/>, plus the instruction's offset in the function.
-/// </param>
-/// <param name="at">The instruction to start at, or <see cref="CompiledBody.Direct"/>.</param>
+/// <summary>Runs a compiled function.</summary>
+/// <param name="machine">The calling machine.</param>
+/// <param name="callee">For a direct call, the function, bound method or class that is called, or the generator that is resumed.</param>
+/// <param name="arguments">For a direct call, the first argument, among the caller's locals.</param>
+/// <param name="call">For a direct call, the calling instruction.</param>
+/// <param name="entry">The instruction at which the machine's current frame continues, or a negative <see cref="DirectCall"/>.</param>
 /// <returns>
-/// The remaining fuel if a direct call returned. Otherwise <see cref="CompiledBody.Left"/>, and the machine holds the
-/// next instruction.
+/// What a direct call has returned or yielded. Otherwise the value is unbound: either it is <see cref="DirectCall.Declined"/>, or the
+/// machine holds the next instruction.
 /// </returns>
-internal delegate long BodyCode(ValueMachine machine, ref Value r, long fuel, int at);
+internal unsafe delegate Value BodyCode(ValueMachine machine, object? callee, Value* arguments, Op* call, int entry);
 
-/// <summary>
-/// A JIT-compiled function. It behaves like the interpreter, with the same fuel, frames and registers.
-/// </summary>
+/// <summary>Encodes how compiled code calls other compiled code. The callee pushes its own frame, and pops it when it returns.</summary>
+internal static class DirectCall
+{
+    /// <summary>The <see cref="Value.Bits"/> of an unbound result if the callee has changed nothing, and the machine must make the call.</summary>
+    public const long Declined = 1;
+
+    /// <summary>The bits of an entry that tell whether the arguments are the parameters, in order.</summary>
+    public const int SignatureMask = int.MinValue | NeedsBinding | CountMask;
+
+    private const int CountMask = 0x1FF, DistanceShift = 9, NeedsBinding = 1 << 30;
+
+    /// <param name="count">The number of arguments.</param>
+    /// <param name="distance">The register of the caller at which the callee's frame begins.</param>
+    /// <param name="needsBinding">Whether there are keyword arguments, or the callee is not a plain function.</param>
+    public static int Of(int count, int distance, bool needsBinding) => int.MinValue | count | distance << DistanceShift | (needsBinding ? NeedsBinding : 0);
+
+    /// <summary>The entry that resumes a generator.</summary>
+    public static int Of(ReturnKind kind) => int.MinValue | (int)kind;
+
+    public static int CountOf(int entry) => entry & CountMask;
+
+    public static int DistanceOf(int entry) => entry >> DistanceShift & CountMask;
+}
+
+/// <summary>A JIT-compiled function. It behaves like the interpreter, with the same fuel, frames and registers.</summary>
 /// <remarks>
-/// Frames stay explicit: a call pushes one, as the interpreter does, and then invokes the callee's code. When the slice
-/// ends or a rare case occurs, each compiled function simply returns, and no state has to be reconstructed.
+/// While the code runs, the frame's registers are in its <see cref="Locals"/>, where the machine finds them through
+/// <see cref="Frame.Locals"/>. The machine can therefore execute any instruction for it, and run any callee, without unwinding. When
+/// the slice ends, each function moves its registers to the machine's stack and returns.
 /// </remarks>
 internal sealed unsafe class CompiledBody
 {
-    /// <summary>
-    /// Marks a call from compiled code: the result goes into the register before the window, and the caller pops the
-    /// frame.
-    /// </summary>
-    public const int Direct = -1;
+    /// <summary>The part of the thread's stack that compiled calls may use. Deeper recursion unwinds them and starts again.</summary>
+    private const int MaxStackBytes = 64 << 10;
 
-    public const long Left = long.MinValue;
-
-    /// <summary>The maximum number of compiled frames on the native stack.</summary>
-    private const int MaxDepth = 200;
-
-    /// <summary>The number of arguments in a direct call, or -1 if direct calls are not possible.</summary>
-    public readonly int Arguments;
-
-    public readonly int Registers;
-
-    public readonly BodyCode Code;
+    /// <summary>How often code may meet operands that it was not compiled for before it is discarded.</summary>
+    private const int MaxMisses = 400;
 
     private readonly Op* _start;
-    private readonly int _length;
+    private readonly Tiering _tiering;
+    private readonly Feedback[] _assumed;
+    private int _misses;
 
-    public CompiledBody(FunctionBody body, Func<CompiledBody, BodyCode> compile)
+    public CompiledBody(FunctionBody body, Tiering tiering, Feedback[] feedback, bool mayBeDiscarded)
     {
-        Arguments = body.PlainArguments;
-        Registers = body.Registers;
         _start = body.Start;
-        _length = body.Code.Length;
-        Code = compile(this);
+        (_tiering, _assumed, _misses) = (tiering, feedback, mayBeDiscarded ? 0 : MaxMisses);
+        Code = BodyCompiler.Compile(body, feedback, this);
     }
 
-    /// <summary>Transfers control from the interpreter to the compiled code.</summary>
-    public static void Enter(ValueMachine machine)
-    {
-        machine.MaxDirectCallDepth = Math.Min(machine.PlainFrames - 1, machine.Depth + MaxDepth);
-        machine.Program.CompiledAt(machine.Next)!.Run(machine);
-    }
+    public BodyCode Code { get; }
 
-    private void Run(ValueMachine machine) =>
-        Code(machine, ref machine.Window, machine.Budget - (long)_start, (int)(machine.Next - _start));
-
-    /// <summary>
-    /// Has the machine execute one instruction, including any calls that it makes, until this function can resume.
-    /// </summary>
-    /// <returns>The instruction to resume at, or -1 to exit.</returns>
-    internal int Execute(ValueMachine machine, long fuel, int at)
+    /// <summary>Transfers control from the interpreter to the compiled code, until the current frame ends or the slice does.</summary>
+    /// <returns>False if the thread's stack is too deep. Compiled callers then exit too.</returns>
+    public bool TryEnter(ValueMachine machine)
     {
-        Op* op = _start + at;
-        machine.Next = op;
-        machine.Budget = fuel + (long)_start;
-        machine.Meter.BeginInstruction();
+        if (machine.StackLimit != 0) return TryRun(machine);
         int depth = machine.Depth;
-        int shallowest = machine.Shallowest;
-        machine.Shallowest = depth;
-        bool isDone = op->Plain == Opcode.Callv ? machine.CallRegisters(op) : machine.Execute(op);
-        int next = !isDone ? Reenter(machine, depth) : machine.SettleAfter(op) ? at + 1 : -1;
-        machine.Shallowest = Math.Min(machine.Shallowest, shallowest);
-        return next;
+        machine.StackLimit = (nuint)(&depth) - MaxStackBytes;
+        try
+        {
+            return TryRun(machine);
+        }
+        // A filter runs before the stack is unwound, while the locals still exist.
+        catch when (machine.SpillFramesFrom(depth))
+        {
+            throw;
+        }
+        finally
+        {
+            machine.StackLimit = 0;
+        }
     }
 
-    /// <summary>Like <see cref="Execute"/> for NEXT, with a shortcut into and out of a compiled generator.</summary>
-    internal int ExecuteNext(ValueMachine machine, long fuel, int at)
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private bool TryRun(ValueMachine machine)
+    {
+        if (!HasStack(machine)) return false;
+        Code(machine, null, null, null, (int)(machine.Next - _start));
+        return true;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static bool HasStack(ValueMachine machine)
+    {
+        byte marker;
+        if ((nuint)(&marker) > machine.StackLimit) return true;
+        machine.StackLimit = nuint.MaxValue;
+        return false;
+    }
+
+    /// <summary>Has the machine execute an instruction whose operands the code was not compiled for.</summary>
+    /// <returns>The same as <see cref="Continue"/>.</returns>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    internal int Fallback(ValueMachine machine, Value* locals, int depth, int at)
     {
         Op* op = _start + at;
-        (int depth, int shallowest) = (machine.Depth, machine.Shallowest);
-        if (machine.Register(op->B).Ref is not GeneratorObject generator || depth >= machine.MaxDirectCallDepth
-            || !machine.TryResume(generator, op, fuel + (long)_start))
-            return Execute(machine, fuel, at);
-        machine.Shallowest = depth;
-        if (machine.Budget > (long)machine.Next) machine.Program.CompiledAt(machine.Next)?.Run(machine);
-        bool hasItem = machine.Next == op + 1 && machine.Depth == depth && !machine.HasPending && CanContinue(machine, depth);
-        int next = hasItem ? at + 1 : Reenter(machine, depth);
-        machine.Shallowest = Math.Min(machine.Shallowest, shallowest);
-        return next;
+        if (_misses < MaxMisses && _tiering.Record(machine, op) != _assumed[at].Seen && Interlocked.Increment(ref _misses) == MaxMisses)
+            _tiering.Discard();
+        return machine.Perform(op) ? at + 1 : Continue(machine, locals, depth);
     }
 
-    /// <summary>Whether the frame at a depth still exists and the slice has not ended.</summary>
-    private static bool CanContinue(ValueMachine machine, int depth) =>
-        machine.Shallowest >= depth && machine.Stopped == Stop.OutOfFuel && machine.Budget > (long)machine.Next;
-
-    private int Reenter(ValueMachine machine, int depth)
+    /// <summary>Runs the machine, and any calls that it has begun, until this function can resume.</summary>
+    /// <returns>The instruction to resume at, or -1 if the frame has ended or has moved to the machine's stack.</returns>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    internal int Continue(ValueMachine machine, Value* locals, int depth)
     {
-        machine.Settle();
-        while (CanContinue(machine, depth))
+        while (machine.Depth >= depth && machine.FrameOf(depth).Locals == locals)
         {
-            if (machine.HasPending)
-            {
-                machine.RunPending();
-                machine.Settle();
-            }
+            if (machine.Settle() <= (long)machine.Next || machine.Stopped != Stop.OutOfFuel) return Exit(machine, depth);
+            if (machine.HasPending) machine.RunPending();
             else if (machine.Depth == depth)
             {
-                long next = machine.Next - _start;
-                return (ulong)next < (ulong)_length ? (int)next : -1;
+                machine.FrameOf(depth).FirstMoved = 0;
+                return (int)(machine.Next - _start);
             }
-            else
+            else if (machine.Program.FunctionAt(machine.Next).Compiled is { } callee)
             {
-                // A call has started. If the callee is compiled, run it here so that this function resumes without the
-                // interpreter.
-                if (machine.Program.CompiledAt(machine.Next) is not { } callee)
-                {
-                    machine.Missed = machine.Next;
-                    return -1;
-                }
-                if (machine.Depth >= machine.MaxDirectCallDepth) return -1;
-                callee.Run(machine);
+                if (!callee.TryRun(machine)) return Exit(machine, depth);
             }
+            else if (!TryInterpret(machine)) return Exit(machine, depth);
         }
         return -1;
     }
 
-    /// <summary>Exits compiled code at the end of the slice.</summary>
-    internal static long Leave(CompiledBody body, ValueMachine machine, long fuel, int at)
+    private static bool TryInterpret(ValueMachine machine)
     {
-        machine.Next = body._start + at;
-        machine.Budget = fuel + (long)body._start;
-        return Left;
+        if (!HasStack(machine)) return false;
+        machine.Missed = machine.Next;
+        ValueInterpreter.Loop(machine);
+        return true;
+    }
+
+    private static int Exit(ValueMachine machine, int depth)
+    {
+        machine.Spill(depth);
+        return -1;
+    }
+
+    /// <summary>Exits at the end of the slice.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    internal void Suspend(ValueMachine machine, int at)
+    {
+        machine.Next = _start + at;
+        machine.Spill(machine.Depth);
     }
 }

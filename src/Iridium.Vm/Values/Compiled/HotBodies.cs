@@ -1,6 +1,6 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>Finds hot functions by sampling the running program, and schedules their compilation.</summary>
+/// <summary>Finds hot functions by sampling the running program, has their operands recorded, and schedules their compilation.</summary>
 /// <param name="compileLater">Runs a compilation later, on any thread.</param>
 /// <param name="hotFuel">The fuel that a short function must use before it is compiled.</param>
 internal sealed unsafe class HotBodies(Action<Action> compileLater, int hotFuel)
@@ -8,7 +8,7 @@ internal sealed unsafe class HotBodies(Action<Action> compileLater, int hotFuel)
     /// <summary>Callers are credited too, because a loop can spend all its time in other functions.</summary>
     private const int Callers = 3;
 
-    /// <summary>Compiling takes time in proportion to a function's length, so a longer one must first use more fuel.</summary>
+    /// <summary>Compiling takes time in proportion to the instructions that have run, so a longer function must first use more fuel.</summary>
     private const int InstructionsPerThreshold = 32;
 
     /// <summary>The maximum fuel between two samples.</summary>
@@ -29,9 +29,17 @@ internal sealed unsafe class HotBodies(Action<Action> compileLater, int hotFuel)
     private void Warm(ValueMachine machine, Op* at, long fuel)
     {
         FunctionBody body = machine.Program.FunctionAt(at);
-        long threshold = (long)hotFuel * Math.Max(1, body.Code.Length / InstructionsPerThreshold);
-        if (body.Heat >= threshold || body.Code.Length > BodyCompiler.MaxInstructions) return;
+        if (body.Tiering is not { } tiering)
+        {
+            // A function that is sampled only once is not worth the memory for its feedback.
+            if ((body.Heat += fuel) > Math.Min(Interval, hotFuel / 8)) body.StartTiering();
+            return;
+        }
+        if (!tiering.IsObserving) return;
+        long threshold = (long)hotFuel * Math.Max(1, tiering.Observed / InstructionsPerThreshold);
         body.Heat += fuel;
-        if (body.Heat >= threshold && machine.Program.MayCompile(body)) compileLater(body.Compile);
+        // The first executions are often atypical, as when a total starts as an integer.
+        if (body.Heat >= threshold / 2 && body.Heat - fuel < threshold / 2) tiering.Observe();
+        if (body.Heat >= threshold && tiering.TryBeginCompiling()) compileLater(tiering.Compile);
     }
 }

@@ -29,7 +29,7 @@ internal static class Intrinsics
         { "_module", "name, /", static (ref call) => call.Machine.ModuleOf(call.Name(0)) ?? Value.None },
         { "_special", "value, name, /", static (ref call) =>
             call.Machine.Bind(call.Machine.FindMember(Classes.Of(call[0]), call.String(1)), call[0], Classes.Of(call[0])) },
-        { "_dropped", "value, /", static (ref call) => call.Machine.CloseIfDropped() },
+        { "_dropped", "value, /", static (ref call) => call.Machine.CloseIfDropped(ref call.Arguments[0]) },
         { "_keep_result", "value, /", static (ref call) => { call.Machine.SetVariable("_", call[0]); return Value.None; } },
         { "_exception", "", static (ref call) => call.Machine.Handled is { } exception ? exception : Value.None },
         { "_reraise", "", static (ref call) => call.Machine.Handled is { } exception

@@ -7,7 +7,7 @@ namespace Iridium.Vm.Values;
 internal sealed unsafe class FunctionBody(int number, FunctionCode code)
 {
     /// <summary>
-    /// The argument count of a call that needs no binding: all positional, with nothing to collect or capture. -1 if
+    /// The argument count of a call that needs no binding: all positional, with nothing to collect. -1 if
     /// there is no such call or the function is not decoded yet.
     /// </summary>
     public int PlainArguments = -1;
@@ -31,8 +31,17 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     /// <summary>The number of instructions with which a class body binds a name. It is known once the code is decoded.</summary>
     public int NameAssignments { get; private set; }
 
+    /// <summary>Null until the function is warm.</summary>
+    public Tiering? Tiering;
+
     /// <summary>The JIT-compiled code, once the function is hot.</summary>
     public CompiledBody? Compiled;
+
+    /// <summary>The compiled code if other compiled code can call it, or resume its generators, directly; otherwise null.</summary>
+    public BodyCode? CallCode, ResumeCode;
+
+    /// <summary>Whether a call only binds the arguments and pushes a frame, at no extra price.</summary>
+    public bool AllowsDirectCalls => !MakesGenerator && BindsFreely && !HasCallPrice;
 
     /// <summary>The approximate fuel used by this function and its callees.</summary>
     public long Heat;
@@ -92,36 +101,41 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
             if (MakesGenerator && _live is not null) _kept = CountKept(_live);
             Specializer.Specialize(ops, Program.Constants, _live);
             _isReady = true;
-            bool isPlain = Code.Parameters.Length == Code.Positional && Code.Captures.Length == 0 && !MakesGenerator;
+            bool isPlain = Code.Parameters.Length == Code.Positional && CellsFuel == 0 && !MakesGenerator;
             // Only now can a call take the fast path.
             Volatile.Write(ref PlainArguments, isPlain ? Code.Positional : -1);
-            if (CompilesAll && Code.Length <= BodyCompiler.MaxInstructions) Compile();
+            if (CompilesAll) Compile();
         }
     }
 
-    /// <summary>
-    /// Compiles the function. The interpreter then transfers to the compiled code at every entry point.
-    /// </summary>
-    public void Compile()
+    /// <summary>For tests: compiles the function now and for all kinds of operands, unless it is too long.</summary>
+    internal void Compile()
     {
+        Prepare();
+        if (Code.Length <= BodyCompiler.MaxInstructions) (Tiering ??= new Tiering(this)).Compile(isFinal: true);
+    }
+
+    /// <summary>Begins to collect type feedback, unless the function cannot be compiled.</summary>
+    public void StartTiering()
+    {
+        if (!_isReady || Code.Length > BodyCompiler.MaxLength) return;
         lock (this)
         {
-            if (Compiled is not null || !_isReady) return;
-            CompiledBody compiled = BodyCompiler.Compile(this);
-            Program.Install(this, compiled);
-            Volatile.Write(ref Compiled, compiled);
-            // Other threads might be running the function. Any thread that sees the markers below must also see the
-            // code.
-            Interlocked.MemoryBarrierProcessWide();
-            for (int index = 0; index < Code.Length; index++)
-            {
-                Op* op = Start + index;
-                if (op->Plain is Opcode.Jump or Opcode.Jumpf or Opcode.Jumpt && op->D < 0) (op + (op->D / Op.Bytes))->Code = Special.Compiled;
-                if (op->Plain is Opcode.Callv or Opcode.Callx or Opcode.Yield && index + 1 < Code.Length) op[1].Code = Special.Compiled;
-            }
-            foreach (HandlerRange range in Code.Handlers) Start[range.Handler].Code = Special.Compiled;
-            Start->Code = Special.Compiled;
+            if (Tiering is not null) return;
+            var tiering = new Tiering(this);
+            Tiering = tiering;
+            // Other threads might be running the function. One that sees a changed instruction must also see this.
+            Interlocked.MemoryBarrier();
+            tiering.Observe();
         }
+    }
+
+    /// <summary>Sets or removes the compiled code.</summary>
+    public void Install(CompiledBody? compiled)
+    {
+        Volatile.Write(ref Compiled, compiled);
+        CallCode = AllowsDirectCalls ? compiled?.Code : null;
+        ResumeCode = Code.IsGenerator && !Code.IsCoroutine ? compiled?.Code : null;
     }
 
     /// <summary>Whether a temporary register is live at an instruction.</summary>

@@ -22,7 +22,6 @@ internal sealed unsafe class ProgramCode
 
     private const int MaxCompiled = 20_000;
 
-    private CompiledBody?[]? _compiled;
     private int _instructionsCompiled;
 
     private Dictionary<string, int>? _strings;
@@ -124,21 +123,8 @@ internal sealed unsafe class ProgramCode
 
     public bool HasPrelude(string name) => _preludeNames.TryGet(name, out _) || _preludeNames.IsIncomplete && Prelude.ContainsKey(name);
 
-    /// <summary>The compiled code that an instruction belongs to.</summary>
-    public CompiledBody? CompiledAt(Op* op) => _compiled?[op - Ops];
-
-    /// <summary>Enforces the limit on the total amount of code compiled for a program.</summary>
-    public bool MayCompile(FunctionBody function) =>
-        Interlocked.Add(ref _instructionsCompiled, function.Code.Length) <= MaxCompiled;
-
-    public void Install(FunctionBody function, CompiledBody compiled)
-    {
-        lock (_ops)
-        {
-            _compiled ??= new CompiledBody?[_ops.Length];
-            _compiled.AsSpan((int)(function.Start - Ops), function.Code.Length).Fill(compiled);
-        }
-    }
+    /// <summary>Enforces the limit on the total number of instructions compiled for a program.</summary>
+    public bool MayCompile(int instructions) => Interlocked.Add(ref _instructionsCompiled, instructions) <= MaxCompiled;
 
     private (List<HeapObject> Objects, Dictionary<HeapObject, int> Numbers) CollectObjects()
     {

@@ -43,6 +43,9 @@ internal static class Special
 
     /// <summary>An integer constant followed by GETITEM with it as the index.</summary>
     public const byte IntegerItem = 213;
+
+    /// <summary>Any instruction while its operands are recorded for the JIT. <see cref="Op.Plain"/> holds the original instruction.</summary>
+    public const byte Observed = 214;
 }
 
 /// <summary>Selects the fastest operation for each instruction.</summary>

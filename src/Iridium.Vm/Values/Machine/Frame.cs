@@ -29,4 +29,13 @@ internal unsafe struct Frame
 
     /// <summary>The generator whose code the frame runs.</summary>
     public GeneratorObject? Generator;
+
+    /// <summary>The registers while compiled code runs the frame; otherwise null. It is null between slices.</summary>
+    public Value* Locals;
+
+    /// <summary>If not 0, the registers from this one on are the arguments of a call, and have moved to the machine's stack.</summary>
+    public ushort FirstMoved;
+
+    /// <summary>Whether a register is among the <see cref="Locals"/>.</summary>
+    public readonly bool HasLocal(int register) => Locals is not null && (FirstMoved == 0 || register < FirstMoved);
 }

@@ -86,6 +86,9 @@ internal sealed class InlineCache
     /// <summary>The number of caches that follow in the chain.</summary>
     public byte Successors;
 
+    /// <summary>The Python function behind a property, or null.</summary>
+    public FunctionObject? Getter => Place == MemberPlace.Property ? Unsafe.As<PropertyObject>(Member.Ref!).Getter.Ref as FunctionObject : null;
+
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public InlineCache? For(Shape shape)
     {
@@ -95,6 +98,7 @@ internal sealed class InlineCache
     }
 
     /// <summary>Returns the attribute, or an unbound value if getting it needs a call, an allocation or the general lookup.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public Value Read(ValueMachine machine, HeapObject target)
     {
         if (OwnName is not null && OwnAttribute(machine, target) is { IsBound: true } own) return own;
@@ -121,13 +125,13 @@ internal sealed class InlineCache
         HeapObject? item = target.Object;
         if (Place is MemberPlace.Method or MemberPlace.ClassMethod && (OwnName is null || !OwnAttribute(machine, item!).IsBound))
         {
-            Unsafe.Add(ref callee, 1) = Place == MemberPlace.Method ? target : Owner!;
-            callee = Member;
+            FastPaths.Put(ref Unsafe.Add(ref callee, 1), Place == MemberPlace.Method ? target : Owner!);
+            FastPaths.Put(ref callee, Member);
             return true;
         }
         if (item is null || Read(machine, item) is not { IsBound: true } found) return false;
         Unsafe.Add(ref callee, 1) = default;
-        callee = found;
+        FastPaths.Put(ref callee, found);
         return true;
     }
 

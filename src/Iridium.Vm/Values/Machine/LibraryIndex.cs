@@ -73,7 +73,7 @@ internal sealed class LibraryIndex
     /// <summary>Finds a member of a built-in type or its bases, or returns an unbound value.</summary>
     public Value Find(ClassObject type, string name)
     {
-        NameMap members = type.BuiltInMembers is { } known && known.Index == this ? known.Members : Attach(type);
+        NameMap members = MembersOf(type).Members;
         return members.TryGet(name, out Value member) || !members.IsIncomplete ? member : Of(type).GetValueOrDefault(name);
     }
 
@@ -81,7 +81,10 @@ internal sealed class LibraryIndex
     public Value FindBuiltIn(string name) =>
         _builtIns.TryGet(name, out Value value) ? value : _library.BuiltIns.GetValueOrDefault(name);
 
-    private NameMap Attach(ClassObject type) => (type.BuiltInMembers = new TypeMembers(this, MapOf(Of(type)))).Members;
+    public TypeMembers MembersOf(ClassObject type) => type.BuiltInMembers is { } known && known.Index == this ? known : Attach(type);
+
+    private TypeMembers Attach(ClassObject type) =>
+        type.BuiltInMembers = new TypeMembers(this, MapOf(Of(type)), Of(type).GetValueOrDefault("__new__").Ref as NativeFunction);
 
     private static NameMap MapOf(IReadOnlyDictionary<string, Value> members)
     {
@@ -91,7 +94,7 @@ internal sealed class LibraryIndex
     }
 
     /// <summary>A built-in type's members in one library. Types are shared by all libraries of a process.</summary>
-    internal sealed record TypeMembers(LibraryIndex Index, NameMap Members);
+    internal sealed record TypeMembers(LibraryIndex Index, NameMap Members, NativeFunction? Maker);
 
     public FrozenDictionary<string, Value> Of(ClassObject type) =>
         _members.TryGetValue(type, out FrozenDictionary<string, Value>? members) ? members : _members.GetOrAdd(type, Collect(type));

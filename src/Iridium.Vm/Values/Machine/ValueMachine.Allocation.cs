@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
@@ -13,7 +14,7 @@ public sealed unsafe partial class ValueMachine
 
     internal static long StringBytes(long length) => 32 + 2 * length;
 
-    private ReadOnlySpan<Value> Registers(Op* op, int count) => Stack.AsSpan(Base + (op->B / Op.Bytes), count);
+    private ReadOnlySpan<Value> Registers(Op* op, int count) => MemoryMarshal.CreateReadOnlySpan(ref Register(op->B), count);
 
     private bool MakeList(Op* op)
     {
@@ -63,7 +64,7 @@ public sealed unsafe partial class ValueMachine
         Meter.Take(FunctionBytes + 8 * cells.Length);
         for (int index = 0; index < cells.Length; index++)
         {
-            if (Stack[Base + body.Code.Captures[index]].Ref is not CellObject cell)
+            if (Register((ushort)(body.Code.Captures[index] * Op.Bytes)).Ref is not CellObject cell)
                 return Throw(ErrorKind.SystemError, "a function captures a register that holds no cell");
             cells[index] = cell;
         }

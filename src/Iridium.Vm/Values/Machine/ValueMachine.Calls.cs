@@ -12,13 +12,22 @@ public sealed unsafe partial class ValueMachine
     /// <summary>The library frames allowed per user frame. Library code can also recurse without bound.</summary>
     private const int MaxLibraryFrames = 10;
 
+    /// <summary>From this number on, the arguments of a callee that is not a plain function cost fuel.</summary>
+    private const int FreeArguments = 8;
+
     /// <summary>CALLV: the callee is in register a, with its arguments above it.</summary>
     internal bool CallRegisters(Op* op)
     {
-        if (op->D < 0 && Register(op->A).Ref is not FunctionObject) return CallNative(op);
-        int callee = Base + (op->A / Op.Bytes);
-        int window = callee + 1;
-        int count = op->B;
+        if (FrameOf(Depth).Locals is null) return CallOnStack(op, Stack[Base + op->A / Op.Bytes]);
+        MoveArguments(ref FrameOf(Depth), op);
+        if (!CallOnStack(op, Register(op->A))) return false;
+        FrameOf(Depth).FirstMoved = 0;
+        return true;
+    }
+
+    private bool CallOnStack(Op* op, Value callee)
+    {
+        (int window, int count) = (Base + op->A / Op.Bytes + 1, op->B);
         // After METHOD, the first slot holds the receiver or is unbound.
         if (op->C != 0)
         {
@@ -26,23 +35,27 @@ public sealed unsafe partial class ValueMachine
             else window++;
         }
         TupleObject names = op->D < 0 ? TupleObject.Empty : (TupleObject)Constants[op->D].Ref!;
-        // Invoke charges for long argument lists, but the engines' fast paths for functions do not.
-        return Stack[callee].Ref is FunctionObject function
-            ? Enter(ReturnKind.Store, function, window, count, names)
-            : Invoke(ReturnKind.Store, Stack[callee], window, count, names);
+        return callee.Ref switch
+        {
+            // Invoke charges for long argument lists, but the engines' fast paths for functions do not.
+            FunctionObject function => Enter(ReturnKind.Store, function, window, count, names),
+            NativeFunction native when op->D < 0 => CallNative(native, window, count),
+            ClassObject type when op->D < 0 => CallClass(type, window, count),
+            _ => Invoke(ReturnKind.Store, callee, window, count, names),
+        };
     }
 
-    /// <summary>CALLX: positional arguments are in a list or tuple, and keyword arguments in a dict.</summary>
+    /// <summary>CALLX: positional arguments are in a list or tuple, and keyword arguments in a dict. Neither is kept or changed.</summary>
     private bool CallSpread(Op* op)
     {
-        int callee = Base + (op->A / Op.Bytes);
-        ReadOnlySpan<Value> positional = Stack[callee + 1].Ref switch
+        ref Value callee = ref Register(op->A);
+        ReadOnlySpan<Value> positional = Unsafe.Add(ref callee, 1).Ref switch
         {
             ListObject list => list.Items,
             TupleObject tuple => tuple.Items,
             _ => default,
         };
-        return Invoke(ReturnKind.Store, Stack[callee], positional, Stack[callee + 2].Ref as DictObject);
+        return Invoke(ReturnKind.Store, callee, positional, Unsafe.Add(ref callee, 2).Ref as DictObject);
     }
 
     /// <summary>Calls with arguments that are not on the stack yet.</summary>
@@ -51,9 +64,8 @@ public sealed unsafe partial class ValueMachine
         (int window, int count) = (Frames[Depth].Top, arguments.Length);
         EnsureStack(window + count);
         FastPaths.CopyAll(arguments, Stack.AsSpan(window));
-        // Fewer than eight arguments are free.
-        if (count < 8 && callee.Ref is FunctionObject function) return Enter(kind, function, window, count, TupleObject.Empty);
-        if (count < 8 && callee.Ref is NativeFunction native) return Run(kind, native, window, count, TupleObject.Empty);
+        if (count < FreeArguments && callee.Ref is FunctionObject function) return Enter(kind, function, window, count, TupleObject.Empty);
+        if (count < FreeArguments && callee.Ref is NativeFunction native) return Run(kind, native, window, count, TupleObject.Empty);
         return Invoke(kind, callee, window, count, TupleObject.Empty);
     }
 
@@ -87,7 +99,7 @@ public sealed unsafe partial class ValueMachine
         for (int step = 0; ; step++)
         {
             if (step > Meter.MaxNesting) return Throw(ErrorKind.RecursionError, "maximum recursion depth exceeded");
-            Meter.Work((step + count) / 8);
+            Meter.Work((step + count) / FreeArguments);
             switch (callee.Ref)
             {
                 case FunctionObject function:
@@ -149,13 +161,19 @@ public sealed unsafe partial class ValueMachine
 
     private bool MakeGenerator(ReturnKind kind, FunctionBody body, int window)
     {
-        var generator = new GeneratorObject(body, new Value[body.Registers]);
-        FastPaths.CopyAll(Stack.AsSpan(window, body.Variables), generator.Registers);
+        var registers = new Value[body.Registers];
+        FastPaths.CopyAll(Stack.AsSpan(window, body.FirstCell + body.Code.Captures.Length), registers);
+        return Finish(kind, NewGenerator(kind, body, registers));
+    }
+
+    private GeneratorObject NewGenerator(ReturnKind kind, FunctionBody body, Value[] registers)
+    {
+        var generator = new GeneratorObject(body, registers);
         Meter.Take(generator.Size);
         if ((IsConsumedByLoop(kind) || body.Code.Handlers.Length > 0 && IsConsumedByBuiltIn(kind))
             && !Program.Modules[body.Code.Module].IsLibrary)
             generator.Identity = GeneratorObject.Anonymous;
-        return Finish(kind, generator);
+        return generator;
     }
 
     /// <summary>Whether the result of the current call goes only to ITER.</summary>
@@ -215,7 +233,6 @@ public sealed unsafe partial class ValueMachine
     {
         RecursionLimit = limit;
         PlainFrames = Math.Clamp(limit, 0, Frames.Length);
-        MaxDirectCallDepth = Math.Min(MaxDirectCallDepth, PlainFrames - 1);
         if (Depth >= limit) CountLibraryFrames();
     }
 
@@ -234,10 +251,10 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>Pops the current frame and moves to the calling instruction.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private ReturnKind Pop()
     {
         ref Frame frame = ref Frames[Depth--];
-        Shallowest = Math.Min(Shallowest, Depth);
         Base = frame.CallerBase;
         Budget += (byte*)frame.Call - (byte*)Next;
         Next = frame.Call;
@@ -260,19 +277,6 @@ public sealed unsafe partial class ValueMachine
             return Continue(FinishGenerator(kind, result));
         }
         return Continue(Finish(kind, result));
-    }
-
-    /// <summary>The fast path of RETURN in compiled code that the machine has called.</summary>
-    internal bool TryReturn(Op* op, long budget)
-    {
-        ref Frame frame = ref Frames[Depth];
-        ref Value result = ref Register(op->A);
-        if (frame.IsSpecial || frame.Kind != ReturnKind.Store && !(frame.Kind == ReturnKind.Construct && result.IsNone)) return false;
-        Next = op;
-        Budget = budget;
-        if (Pop() == ReturnKind.Store) FastPaths.Store(ref Register(Next->A), ref result);
-        Next++;
-        return true;
     }
 
     /// <summary>Continues after the calling instruction rather than after the RETURN.</summary>

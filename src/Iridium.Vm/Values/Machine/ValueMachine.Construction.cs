@@ -4,17 +4,26 @@ namespace Iridium.Vm.Values;
 public sealed unsafe partial class ValueMachine
 {
     /// <summary>CALLV of a class, without keyword arguments.</summary>
-    private bool CallClass(Op* op, ClassObject type, int window, int count)
+    private bool CallClass(ClassObject type, int window, int count)
     {
-        if (count >= 8) return Invoke(ReturnKind.Store, type, window, count, TupleObject.Empty);
-        if (!type.IsBuiltIn || _index.Find(type, "__new__").Ref is not NativeFunction native)
-            return Construct(ReturnKind.Store, type, window, count, TupleObject.Empty);
-        if (native.FastPath != FastPath.None && CreateInline(native.FastPath, type, Stack.AsSpan(window, count)) is { IsBound: true } made)
+        if (MakerOf(type, count) is not { } maker)
+            return count < FreeArguments ? Construct(ReturnKind.Store, type, window, count, TupleObject.Empty) : Invoke(ReturnKind.Store, type, window, count, TupleObject.Empty);
+        if (maker.FastPath != FastPath.None && CreateInline(maker.FastPath, type, Stack.AsSpan(window, count)) is { IsBound: true } made)
             return Finish(ReturnKind.Store, made);
-        PutFirst(type, window, count++);
-        return native.Parameters.TryComplete(Stack.AsSpan(window), ref count)
-            ? Complete(ReturnKind.Store, RunBound(native, window, count)) : Run(ReturnKind.Store, native, window, count, TupleObject.Empty);
+        if (!maker.Parameters.NeedsOnlyDefaults(count + 1, Margin))
+        {
+            PutFirst(type, window, count);
+            return Run(ReturnKind.Store, maker, window, count + 1, TupleObject.Empty);
+        }
+        // The register before the arguments is the callee's or the unbound receiver's.
+        FastPaths.Put(ref Stack[--window], type);
+        count++;
+        maker.Parameters.TryComplete(Stack.AsSpan(window), ref count);
+        return Complete(ReturnKind.Store, RunOnStack(maker, window, count));
     }
+
+    /// <summary>Returns the native <c>__new__</c> of a built-in type, if a call with so many arguments can go straight to it.</summary>
+    private NativeFunction? MakerOf(ClassObject type, int count) => type.IsBuiltIn && count < FreeArguments ? _index.MembersOf(type).Maker : null;
 
     /// <summary>The most frequent calls of built-in types. Returns an unbound value for any other.</summary>
     private Value CreateInline(FastPath maker, ClassObject type, ReadOnlySpan<Value> arguments)

@@ -98,7 +98,8 @@ public sealed unsafe partial class ValueMachine
             isAgain = false;
             if (HandlerAt(body, instruction) is { } range)
             {
-                Stack[Base + range.Register] = exception;
+                Frames[Depth].FirstMoved = 0;
+                RegisterOf(Depth, range.Register) = exception;
                 GoTo(body.Start + range.Handler);
                 return false;
             }

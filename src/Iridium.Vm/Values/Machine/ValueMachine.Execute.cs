@@ -1,13 +1,9 @@
-using System.Runtime.CompilerServices;
 using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
 
 public sealed unsafe partial class ValueMachine
 {
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal ref Value Register(ushort distance) => ref Stack[Base + (distance >> 4)];
-
     private string NameOf(Op* op) => (string)Constants[op->D].Ref!;
 
     /// <summary>Jumps from <see cref="Next"/> to another instruction, charging only for the current one.</summary>
@@ -149,7 +145,7 @@ public sealed unsafe partial class ValueMachine
                 Meter.Take(TupleObject.BytesFor(list.Count));
                 Register(op->A) = new TupleObject(list.Items);
                 return true;
-            case Opcode.Unpack when FastPaths.Unpack(ref Window, this, op->A, op->B, op->D):
+            case Opcode.Unpack when FastPaths.Unpack(this, ref Register(op->A), Register(op->B).Ref, op->D):
                 return true;
             case Opcode.Unpack or Opcode.Unpackx:
                 return Unpack(op, Register(op->B));

@@ -5,8 +5,8 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Values;
 
 /// <remarks>
-/// Generators and coroutines. A running generator has an ordinary frame. When it yields, its registers are copied back
-/// into the object.
+/// Generators and coroutines. A running generator has an ordinary frame. When it yields, the registers that have changed are
+/// stored in the object.
 /// </remarks>
 public sealed unsafe partial class ValueMachine
 {
@@ -24,16 +24,16 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>
-    /// Implements <c>del name</c>, with the old value as the first argument. CPython closes a generator when its
+    /// Implements <c>del name</c>, with the old value as the argument. CPython closes a generator when its
     /// reference count drops to zero. This method searches the live objects instead, but only for a generator suspended
     /// inside <c>try</c> or <c>with</c>.
     /// </summary>
-    internal Value CloseIfDropped()
+    internal Value CloseIfDropped(ref Value argument)
     {
-        if (Stack[_native.First].Ref is not GeneratorObject { HasStarted: true, IsCompleted: false, IsRunning: false } generator
+        if (argument.Ref is not GeneratorObject { HasStarted: true, IsCompleted: false, IsRunning: false } generator
             || generator.Class != Classes.Generator || HandlerAt(generator.Body, generator.Instruction) is null)
             return Value.None;
-        Stack[_native.First] = Value.None;
+        argument = Value.None;
         return GeneratorSearch.Finds(this, item => item == generator) == false ? Defer("close_quietly", generator) : Value.None;
     }
 
@@ -153,14 +153,14 @@ public sealed unsafe partial class ValueMachine
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private bool TryReopen(ReturnKind kind, GeneratorObject generator, Op* op, long budget)
+    private bool TryReopen(ReturnKind kind, GeneratorObject generator, Op* op, long budget, Value* locals = null)
     {
         if (generator is not { IsRunning: false, IsCompleted: false, Handled: null }) return false;
         FunctionBody body = generator.Body;
         Op* at = body.Start + generator.Instruction;
         int depth = Depth + 1;
         if (generator.HasStarted && at->Plain is not (Opcode.Yield or Opcode.Delegate) || depth >= PlainFrames) return false;
-        ref Frame frame = ref Frames[depth];
+        ref Frame frame = ref FrameOf(depth);
         int window = Unsafe.Subtract(ref frame, 1).Top;
         int top = window + body.Registers;
         if (top + Margin > Stack.Length) return false;
@@ -172,11 +172,13 @@ public sealed unsafe partial class ValueMachine
         frame.Generator = generator;
         generator.IsRunning = true;
         (Base, Depth) = (window, depth);
-        ref Value r = ref FastPaths.Item(Stack, window);
-        Copy(ref FastPaths.Item(generator.Registers, 0), ref r, body.KeptAt(generator.Instruction));
+        ref Value r = ref locals is null ? ref FastPaths.Item(Stack, window) : ref *locals;
+        ref Value saved = ref FastPaths.Item(generator.Registers, 0);
+        if (locals is null) Copy(ref saved, ref r, body.KeptAt(generator.Instruction));
+        else Locals.Load(frame.Locals = locals, ref saved, body.KeptAt(generator.Instruction));
         if (generator.HasStarted)
         {
-            FastPaths.None(ref r, at->A);
+            FastPaths.At(ref r, at->A) = Value.None;
             // DELEGATE is executed again for each item.
             if (at->Plain == Opcode.Yield) at++;
         }
@@ -191,26 +193,35 @@ public sealed unsafe partial class ValueMachine
     /// <param name="op">The YIELD.</param>
     /// <param name="budget">The slice must not end before the generator would have been resumed.</param>
     /// <returns>The fuel of the loop's instructions, scaled by <see cref="Op.Bytes"/>, or 0 if nothing has been done.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal int TryYieldInPlace(ref Value r, Op* op, long budget)
     {
-        ref Frame frame = ref Frames[Depth];
+        ref Frame frame = ref FrameOf(Depth);
+        return frame.Kind == ReturnKind.Next && (LoopBody)frame.Call->C != LoopBody.Other ? YieldInPlace(ref frame, ref r, op, budget) : 0;
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private int YieldInPlace(ref Frame frame, ref Value r, Op* op, long budget)
+    {
         Op* loop = frame.Call;
-        if (frame.Kind != ReturnKind.Next || (LoopBody)loop->C == LoopBody.Other || budget - loop->E <= (long)(op + 1) || frame.Handled is not null
-            || frame.Generator is not { Body.MayYieldInPlace: true, Handled: null } generator)
+        if (budget - loop->E <= (long)(op + 1) || frame.Handled is not null || frame.Generator is not { Body.MayYieldInPlace: true, Handled: null } generator)
             return 0;
-        ref Value caller = ref Stack[frame.CallerBase];
+        Value* locals = Unsafe.Subtract(ref frame, 1).Locals;
+        ref Value caller = ref locals is null ? ref Stack[frame.CallerBase] : ref *locals;
         if (FastPaths.At(ref caller, loop->B).Ref != generator) return 0;
+        ref Value item = ref FastPaths.At(ref caller, loop->A);
         // If the body declines, the regular YIELD stores the same item.
-        FastPaths.Copy(ref FastPaths.At(ref caller, loop->A), ref FastPaths.At(ref r, op->B));
+        if (locals is null) FastPaths.Copy(ref item, ref FastPaths.At(ref r, op->B));
+        else Locals.Store(locals + loop->A / Op.Bytes, FastPaths.At(ref r, op->B));
         bool isDone = (LoopBody)loop->C switch
         {
-            LoopBody.Append => FastPaths.Append(ref caller, this, loop[1].A, loop->A),
-            LoopBody.Add => FastPaths.Add(ref caller, loop[1].A, loop[1].B, loop->A),
-            var test => FastPaths.Truth(ref caller, loop->A) == (test == LoopBody.WhileTrue ? 1 : 0),
+            LoopBody.Append => FastPaths.At(ref caller, loop[1].A).Ref is ListObject list && FastPaths.TryAppend(this, list, ref item),
+            LoopBody.Add => FastPaths.Add(ref FastPaths.At(ref caller, loop[1].A), ref FastPaths.At(ref caller, loop[1].B), ref item),
+            var test => FastPaths.Truth(ref item) == (test == LoopBody.WhileTrue ? 1 : 0),
         };
         if (!isDone) return 0;
         generator.Instruction = (int)(op - generator.Body.Start);
-        FastPaths.None(ref r, op->A);
+        FastPaths.At(ref r, op->A) = Value.None;
         return loop->E;
     }
 
@@ -222,11 +233,11 @@ public sealed unsafe partial class ValueMachine
         while (Frames[outermost].Kind == ReturnKind.Delegate) outermost--;
         if (Frames[Depth].Generator is not { IsAsynchronous: false } || Frames[outermost] is not { Kind: ReturnKind.Next or ReturnKind.Store, Generator: not null })
             return false;
-        ref Value item = ref Register(op->B);
+        Value item = Register(op->B);
         Next = op;
         Budget = budget;
         while (Depth >= outermost) Suspend();
-        FastPaths.Copy(ref Register(Next++->A), ref item);
+        FastPaths.Put(ref Register(Next++->A), item);
         return true;
     }
 
@@ -251,7 +262,7 @@ public sealed unsafe partial class ValueMachine
         generator.IsRunning = false;
         Value[] registers = generator.Registers;
         int kept = generator.Body.KeptAt(generator.Instruction);
-        Copy(ref Stack[Base], ref MemoryMarshal.GetReference(registers.AsSpan(0, kept)), kept);
+        Copy(ref Window, ref MemoryMarshal.GetReference(registers.AsSpan(0, kept)), kept);
         return Pop();
     }
 

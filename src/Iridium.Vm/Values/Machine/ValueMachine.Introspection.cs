@@ -181,14 +181,13 @@ public sealed unsafe partial class ValueMachine
     internal DictObject LocalsOf(int depth, Meter? payer = null)
     {
         Op* at = depth == Depth ? Next : Frames[depth + 1].Call;
-        int window = depth == Depth ? Base : Frames[depth + 1].CallerBase;
         FunctionBody body = Program.FunctionAt(at);
         if ((body.Code.Kind & FunctionKind.Module) != 0) return GlobalsOf(ModuleAt(body.Code.Module), payer);
-        if ((body.Code.Kind & FunctionKind.ClassBody) != 0 && Stack[window].Ref is DictObject space) return space;
+        if ((body.Code.Kind & FunctionKind.ClassBody) != 0 && RegisterOf(depth, 0).Ref is DictObject space) return space;
         var locals = new DictObject(payer ?? Meter);
         foreach ((string name, byte register) in body.Code.Variables)
         {
-            Value value = Read(ref Stack[window + register], payer ?? Meter);
+            Value value = Read(ref RegisterOf(depth, register), payer ?? Meter);
             if (value.Ref is CellObject cell) value = cell.Content;
             if (value.IsBound) locals.Set(payer ?? Meter, name, value);
         }

@@ -11,7 +11,7 @@ public sealed unsafe partial class ValueMachine
     {
         Value from = Register(op->B);
         if (from.Ref is not DictObject dict || dict.Class.Has(ClassTraits.GetItem))
-            return FastPaths.GetItem(ref Window, this, op->A, op->B, op->C) || GetFromOther(op);
+            return FastPaths.GetItem(this, from.Ref, Register(op->C)) is { IsBound: true } item ? Finish(ReturnKind.Store, item) : GetFromOther(op);
         Value key = Register(op->C);
         if (!dict.TryFind(Meter, key, out int at)) return Invoke(ReturnKind.Store, PreludeFunction("dict_item"), [from, key]);
         if (at >= 0) return Finish(ReturnKind.Store, dict.ItemAt(at));
@@ -23,7 +23,8 @@ public sealed unsafe partial class ValueMachine
     {
         Value from = Register(op->B);
         Value key = Register(op->C);
-        if (key.Ref is SliceObject { Step.IsNone: true } slice && FastPaths.TrySlice(this, ref Register(op->A), from, slice.Start, slice.Stop, 0)) return true;
+        if (key.Ref is SliceObject { Step.IsNone: true } slice && FastPaths.Slice(this, from, slice.Start, slice.Stop, 0) is { IsBound: true } part)
+            return Finish(ReturnKind.Store, part);
         bool isPlain = from.Ref is string || from.Object is { Class.IsBuiltIn: true };
         if (isPlain && key.IsIntegral)
         {
@@ -87,7 +88,7 @@ public sealed unsafe partial class ValueMachine
     /// <summary>IN and NOTIN.</summary>
     private bool Contains(Op* op)
     {
-        if (FastPaths.Contains(ref Window, op->A, op->B, op->C, op->Plain)) return true;
+        if (FastPaths.Contains(ref Register(op->B), Register(op->C).Ref) is >= 0 and var found) return Decide(op, found > 0);
         (Value item, Value container) = (Register(op->B), Register(op->C));
         if (container.Ref is string || container.Object is { } collection && !collection.Class.Has(ClassTraits.Contains))
         {

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
@@ -162,7 +163,7 @@ public sealed unsafe partial class ValueMachine
             string least = op->Plain == Opcode.Unpack ? "" : "at least ";
             return Throw(ErrorKind.ValueError, $"not enough values to unpack (expected {least}{before + behind}, got {items.Length})");
         }
-        Span<Value> to = Stack.AsSpan(Base + (op->A / Op.Bytes));
+        Span<Value> to = MemoryMarshal.CreateSpan(ref Register(op->A), before + behind + (op->Plain == Opcode.Unpack ? 0 : 1));
         if (op->Plain == Opcode.Unpack)
         {
             if (items.Length > before) return Throw(ErrorKind.ValueError, $"too many values to unpack (expected {before})");

@@ -57,7 +57,7 @@ public sealed unsafe partial class ValueMachine
     private bool UseNamespace(Op* op)
     {
         string name = NameOf(op);
-        Value space = Stack[Base];
+        Value space = Window;
         if (space.Ref is not DictObject names)
             return Throw(ErrorKind.TypeError, $"__prepare__() must return a dict here, not {Classes.Of(space).Name}");
         switch (op->Plain)

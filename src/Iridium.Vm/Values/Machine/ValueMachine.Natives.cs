@@ -5,26 +5,18 @@ namespace Iridium.Vm.Values;
 /// <remarks>Calls of native code.</remarks>
 public sealed unsafe partial class ValueMachine
 {
-    /// <summary>
-    /// CALLV without keyword arguments, for a callee that is not a Python function. This is usually a native function
-    /// with all its arguments.
-    /// </summary>
-    internal bool CallNative(Op* op)
+    /// <summary>The backstop reads clocks, which takes longer than most native functions.</summary>
+    private const int CallsPerBackstopCheck = 16;
+
+    private uint _nativeCalls;
+
+    /// <summary>CALLV of a native function, without keyword arguments.</summary>
+    private bool CallNative(NativeFunction native, int window, int count)
     {
-        int callee = Base + (op->A / Op.Bytes);
-        int window = callee + 1;
-        int count = op->B;
-        Value[] stack = Stack;
-        if (op->C != 0)
-        {
-            if (stack[window].IsBound) count++;
-            else window++;
-        }
-        if (stack[callee].Ref is not NativeFunction native)
-            return stack[callee].Ref is ClassObject type ? CallClass(op, type, window, count) : Invoke(ReturnKind.Store, stack[callee], window, count, TupleObject.Empty);
-        if (native.FastPath != FastPath.None && FastPaths.TryBuiltIn(this, native.FastPath, ref stack[window], count, ref stack[callee])) return true;
-        if (!native.Parameters.TryComplete(stack.AsSpan(window), ref count)) return Invoke(ReturnKind.Store, native, window, count, TupleObject.Empty);
-        return Complete(ReturnKind.Store, RunBound(native, window, count));
+        if (native.FastPath != FastPath.None && FastPaths.CallBuiltIn(this, native.FastPath, ref Stack[window], count) is { IsBound: true } result)
+            return Finish(ReturnKind.Store, result);
+        return native.Parameters.TryComplete(Stack.AsSpan(window), ref count)
+            ? Complete(ReturnKind.Store, RunOnStack(native, window, count)) : Invoke(ReturnKind.Store, native, window, count, TupleObject.Empty);
     }
 
     /// <summary>Converts a number or string to a string, or returns null if a method must be called.</summary>
@@ -56,7 +48,7 @@ public sealed unsafe partial class ValueMachine
             && !(names.Count == 0 && parameters.TryComplete(Stack.AsSpan(window), ref count))
             && !new NativeBinder(this, native).Bind(window, count, names))
             return Complete(kind, default);
-        Value result = RunBound(native, window, parameters.Count);
+        Value result = RunOnStack(native, window, parameters.Count);
         if (subclass is not null && result.Ref is LibraryObject { Class.IsBuiltIn: true } made && subclass.IsSubclassOf(made.Class))
             result = made.CopyAs(subclass);
         return Complete(kind, result);
@@ -75,51 +67,62 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Whether the current function is user code.</summary>
     internal bool IsInUserCode => Depth > 0 && !Program.Modules[Function.Code.Module].IsLibrary;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private Value RunOnStack(NativeFunction native, int window, int count)
+    {
+        HoldArguments(window, count);
+        return RunBound(native, ref Stack[window], count);
+    }
+
     /// <remarks>
     /// A returned object is charged as new, so that no function can forget to charge for it. Overcharging is harmless,
     /// because live objects are recounted before a program is aborted.
     /// </remarks>
-    private Value RunBound(NativeFunction native, int window, int count)
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private Value RunBound(NativeFunction native, ref Value first, int count)
     {
-        if (native.Receiver is { } receiver && !IsValidReceiver(native, receiver, Stack[window])
-            && FindInvalidReceiver(native, receiver, Stack[window]) is { } wrong)
+        if (native.Receiver is { } receiver && !IsValidReceiver(native, receiver, first) && FindInvalidReceiver(native, receiver, first) is { } wrong)
             return Raise(ErrorKind.TypeError, wrong);
-        HoldArguments(window, count);
-        var call = new NativeCall(this, ref Stack[window], count, native);
-        Value result;
         if (native.Price != 0) Meter.Work(native.Price);
-        try
-        {
-            result = native.Code(ref call);
-        }
-        catch (ProgramError error) when (error.Conversion is var (place, type) && !native.Parameters.TakesRest)
-        {
-            return CallConverted(native, Stack.AsSpan(window, count), place, type);
-        }
-        catch (ProgramError error) when (FindIndexArgument(native, window, count, error.NonInteger) is >= 0 and var place)
-        {
-            if (!native.Parameters.TakesRest) return CallConverted(native, Stack.AsSpan(window, count), place, Classes.Int);
-            Meter.ChargeThrow();
-            return Defer("call_with_indexes", native, Stack[window]);
-        }
+        var call = new NativeCall(this, ref first, count, native);
+        Value result = RunCode(ref call);
         if (result.Object is not (null or ListObject)) Meter.Take(IteratorBytes);
-        Meter.CheckBackstop?.Invoke();
+        if (++_nativeCalls % CallsPerBackstopCheck == 0) Meter.CheckBackstop?.Invoke();
         return result;
     }
 
+    /// <summary>If the function rejects an argument that a special method can convert, the prelude retries the call.</summary>
+    private Value RunCode(ref NativeCall call)
+    {
+        try
+        {
+            return call.Function!.Code(ref call);
+        }
+        catch (ProgramError error) when (error.Conversion is var (place, type) && !call.Function!.Parameters.TakesRest)
+        {
+            return CallConverted(call.Function, call.Arguments, place, type);
+        }
+        catch (ProgramError error) when (FindIndexArgument(call.Function!, call.Arguments, error.NonInteger) is >= 0 and var place)
+        {
+            if (!call.Function!.Parameters.TakesRest) return CallConverted(call.Function, call.Arguments, place, Classes.Int);
+            Meter.ChargeThrow();
+            return Defer("call_with_indexes", call.Function, call[0]);
+        }
+    }
+
     /// <summary>Returns the position of a rejected argument that has <c>__index__</c>, or -1.</summary>
-    private int FindIndexArgument(NativeFunction native, int window, int count, Value rejected)
+    private int FindIndexArgument(NativeFunction native, ReadOnlySpan<Value> arguments, Value rejected)
     {
         if (rejected.Ref is not InstanceObject || !FindMember(rejected, "__index__").IsBound) return -1;
-        if (native.Parameters.TakesRest) return count == 1 ? 0 : -1;
-        for (int place = native.IsMethod ? 1 : 0; place < count; place++)
-            if (Stack[window + place].Ref == rejected.Ref) return place;
+        if (native.Parameters.TakesRest) return arguments.Length == 1 ? 0 : -1;
+        for (int place = native.IsMethod ? 1 : 0; place < arguments.Length; place++)
+            if (arguments[place].Ref == rejected.Ref) return place;
         return -1;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool IsValidReceiver(NativeFunction native, ClassObject receiver, Value first) =>
-        native.IsMethod ? Classes.Of(first).IsSubclassOf(receiver) : receiver == first.Ref;
+        native.IsMethod ? Classes.Of(first) is var type && (type == receiver || type.IsSubclassOf(receiver)) : receiver == first.Ref;
 
     /// <summary>
     /// Returns why a method rejects a <c>self</c> or <c>cls</c>, or null. Distinct Python types can share a C# class,

@@ -132,7 +132,7 @@ public sealed unsafe partial class ValueMachine
 
     private bool Unary(Op* op)
     {
-        if (op->Plain == Opcode.Neg && FastPaths.Negate(ref Window, op->A, op->B)) return true;
+        if (op->Plain == Opcode.Neg && FastPaths.Negate(ref Register(op->A), ref Register(op->B))) return true;
         Value operand = Register(op->B);
         OperatorNames names = NamesOf(op);
         return FindMember(operand, names.Method) is { IsBound: true } method
@@ -144,7 +144,7 @@ public sealed unsafe partial class ValueMachine
 
     private bool Compare(Op* op)
     {
-        if (FastPaths.Compare(ref Window, op->A, op->B, op->C, op->Plain)) return true;
+        if (FastPaths.Compare(ref Register(op->B), ref Register(op->C), op->Plain) is >= 0 and var test) return Finish(ReturnKind.Store, test > 0);
         (Value left, Value right) = Operands(op);
         bool isEquality = op->Plain is Opcode.Eqv or Opcode.Ne;
         bool definesUnequal = op->Plain == Opcode.Ne && DefinesUnequal(op);

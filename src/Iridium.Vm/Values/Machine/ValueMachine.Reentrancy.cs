@@ -13,8 +13,7 @@ public sealed unsafe partial class ValueMachine
         Meter.Work(Depth / 4);
         for (int depth = Depth; depth > 0; depth--)
         {
-            ref Frame frame = ref Frames[depth];
-            if (Program.FunctionAt(frame.Call) == body && ReferenceEquals(Stack[frame.CallerBase].Ref, first)) return true;
+            if (Program.FunctionAt(Frames[depth].Call) == body && ReferenceEquals(RegisterOf(depth - 1, 0).Ref, first)) return true;
         }
         return false;
     }

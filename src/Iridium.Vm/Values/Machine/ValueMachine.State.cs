@@ -16,28 +16,6 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Looks for views of a buffer that is resized. Only a faulty program has one, so its allowance is small.</summary>
     internal ReferenceSearch ViewSearch { get; } = new(allowance: 50);
 
-    /// <summary>Clears stale stack slots so that they keep no objects alive.</summary>
-    private void ClearDeadSlots()
-    {
-        for (int depth = 1; depth <= Depth; depth++)
-        {
-            int first = depth == Depth ? Base : Frames[depth + 1].CallerBase;
-            Op* at = depth == Depth ? Next : Frames[depth + 1].Call;
-            int end = Frames[depth].Top;
-            if (depth < Depth) end = Math.Min(end, depth + 1 == Depth ? Base : Frames[depth + 2].CallerBase);
-            FunctionBody body = Program.FunctionAt(at);
-            int instruction = (int)(at - body.Start);
-            // The current instruction might have written its result before completing.
-            int result = depth == Depth ? at->A / Op.Bytes : -1;
-            for (int register = body.Variables; first + register < end; register++)
-            {
-                if (register != result && !IsLive(body, depth, instruction, register) && !IsArgument(first + register))
-                    Stack[first + register] = default;
-            }
-        }
-        Stack.AsSpan(Math.Min(Stack.Length, Math.Max(Frames[Depth].Top, _native.End))).Clear();
-    }
-
     private bool IsLive(FunctionBody body, int depth, int instruction, int register) => depth == Depth
         ? body.IsLive(instruction, register) : body.IsLive(instruction, register, Frames[depth + 1].Kind);
 
@@ -168,7 +146,7 @@ public sealed unsafe partial class ValueMachine
             if (fields.IsReading && Frames[depth].Top != first + body.Registers) throw Corrupt("A frame's size does not match its function.");
             int instruction = (int)(at - body.Start);
             for (int register = 0; first + register < end && register < body.Registers; register++)
-                if (register < body.Variables || IsLive(body, depth, instruction, register)) fields.Visit(ref Stack[first + register]);
+                if (register < body.Variables || IsLive(body, depth, instruction, register)) fields.Visit(ref RegisterOf(depth, register));
         }
     }
 

@@ -33,15 +33,6 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     internal int PlainFrames = 32;
 
-    /// <summary>The frame depth up to which compiled code can make direct calls.</summary>
-    internal int MaxDirectCallDepth;
-
-    /// <summary>The uncompiled function that last forced compiled code to exit, or null.</summary>
-    internal Op* Missed;
-
-    /// <summary>The lowest frame depth since compiled code last called into the machine.</summary>
-    internal int Shallowest;
-
     internal Frame[] Frames;
     internal Value[] Globals;
     internal Value[] Constants;
@@ -136,9 +127,6 @@ public sealed unsafe partial class ValueMachine
 
     /// <summary>The result of the last call from the host.</summary>
     internal Value Result { get; private set; }
-
-    /// <summary>The first register of the current frame.</summary>
-    internal ref Value Window => ref Stack[Base];
 
     /// <summary>The current function.</summary>
     internal FunctionBody Function => Program.FunctionAt(Next);

@@ -15,7 +15,7 @@ internal sealed class ClassObject : HeapObject
         ("__class__", ClassTraits.ClassOverride), ("__getattribute__", ClassTraits.ClassOverride),
         ("__bool__", ClassTraits.Truth), ("__len__", ClassTraits.Length), ("__contains__", ClassTraits.Contains),
         ("__getitem__", ClassTraits.GetItem), ("__setitem__", ClassTraits.SetItem), ("__iter__", ClassTraits.Iteration),
-        ("__set__", ClassTraits.DataDescriptor), ("__delete__", ClassTraits.DataDescriptor),
+        ("__call__", ClassTraits.Call), ("__set__", ClassTraits.DataDescriptor), ("__delete__", ClassTraits.DataDescriptor),
     ];
 
     private NameMap? _found;
@@ -105,6 +105,10 @@ internal sealed class ClassObject : HeapObject
 
     /// <summary>The <c>__init__</c> that belongs to <see cref="Instantiation"/>, or null if it is built in.</summary>
     internal FunctionObject? Initializer;
+
+    /// <summary>The <c>__init__</c> if a call is known to do nothing else but create a plain instance; otherwise null.</summary>
+    internal FunctionObject? DirectInitializer =>
+        Instantiation == Instantiation.Object && IsConcrete && (Class.IsBuiltIn || !Class.Has(ClassTraits.Call) && Class.WorkToFind("") == 0) ? Initializer : null;
 
     /// <summary>Whether the class has at least one of the traits.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -311,7 +315,7 @@ internal sealed class ClassObject : HeapObject
         ClassTraits traits = ClassTraits.Known | (isUnhashable ? ClassTraits.Unhashable : 0);
         // A built-in base may lack __bool__ and __len__, so a mixin behind it can supply them.
         foreach ((string name, ClassTraits trait) in IsBuiltIn ? [] : TraitsByMember)
-            if (IsInAnyUserClass(name) && (trait is ClassTraits.Truth or ClassTraits.Length or ClassTraits.DataDescriptor || FindUserMember(name).IsBound))
+            if (IsInAnyUserClass(name) && (trait is ClassTraits.Call or ClassTraits.Truth or ClassTraits.Length or ClassTraits.DataDescriptor || FindUserMember(name).IsBound))
                 traits |= trait;
         if (hash.Ref is FunctionObject { Code.QualifiedName: "Enum.__hash__" } function && function.Body.Program.Modules[function.Code.Module].IsLibrary)
             traits |= ClassTraits.HashByName;

@@ -22,6 +22,7 @@ internal enum ClassTraits
     GetItem = 1024,
     SetItem = 2048,
     Iteration = 4096,
+    Call = 8192,
 
     /// <summary>See <see cref="Hashing.ByName"/>.</summary>
     HashByName = 1 << 20,

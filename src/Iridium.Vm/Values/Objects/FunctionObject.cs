@@ -34,7 +34,7 @@ internal sealed class FunctionObject : HeapObject
     public Value Annotate { get; internal set; }
 
     /// <summary>The variables captured from enclosing functions.</summary>
-    internal CellObject[] Cells { get; private set; }
+    internal CellObject[] Cells;
 
     internal override DictObject? Attributes { get; set; }
 

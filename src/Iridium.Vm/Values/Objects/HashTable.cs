@@ -125,6 +125,18 @@ internal abstract class HashTable : HeapObject
         return index;
     }
 
+    /// <summary>Adds a key or replaces its value, if <see cref="FindFast"/> applies and any growth is free. Otherwise returns false with no change.</summary>
+    internal bool TryPutFast(Meter meter, ref Value key, Value item)
+    {
+        int index = FindFast(ref key);
+        if (index >= 0) FastPaths.Put(ref _entries[index].Item, item);
+        if (index != -1) return index >= 0;
+        if (_used == _entries.Length && (_used >= FreeSteps || Count != _used || !meter.HasRoom(EntryBytes * WithoutBuckets))) return false;
+        meter.BeginStep();
+        AddFolded(meter, key, Fold(key.IsInteger ? PlainData.HashInteger(key.Bits) : key.Ref is string text ? PlainData.HashString(text, _seed) : key.Object!.Identity), item);
+        return true;
+    }
+
     /// <summary>Finds a string by direct comparison, which is faster than hashing in a small table.</summary>
     /// <returns>The same as <see cref="FindFast"/>; -2 if the table is large or a key is not a plain string.</returns>
     private int FindSame(string key)
@@ -137,7 +149,7 @@ internal abstract class HashTable : HeapObject
         for (int index = 0; index < entries.Length; index++)
         {
             if (entries[index].Key.Ref is not string text) return -2;
-            if (text.Length == key.Length && (text.Length == 0 || text[0] == key[0]) && text == key) return index;
+            if (FastPaths.AreEqual(text, key)) return index;
         }
         return -1;
     }

@@ -53,10 +53,10 @@ internal sealed class IteratorObject : HeapObject
         if (kind >= IteratorKind.ReversedList) Position = source.String?.Length ?? source.Table?.End ?? Math.Max(0, source.Object?.PlainLength ?? 0);
     }
 
-    public IteratorKind Kind { get; private set; }
+    public IteratorKind Kind;
 
     /// <summary>The collection, or an unbound value once the iterator is exhausted.</summary>
-    public Value Source { get; internal set; }
+    public Value Source;
 
     /// <summary>Creates an iterator over built-in data, or returns null for any other value.</summary>
     public static IteratorObject? Over(Value value) => value.Ref switch
@@ -130,6 +130,14 @@ internal sealed class IteratorObject : HeapObject
     /// </summary>
     internal bool TryTakePlain(ref Value item)
     {
+        Value next = TakePlain();
+        if (next.IsBound) FastPaths.Put(ref item, next);
+        return next.IsBound;
+    }
+
+    /// <summary>Like <see cref="TryTakePlain"/>, but returns the item or an unbound value.</summary>
+    internal Value TakePlain()
+    {
         int index = (int)Position;
         Value next;
         switch (Kind)
@@ -143,32 +151,44 @@ internal sealed class IteratorObject : HeapObject
             case IteratorKind.String when Source.Ref is string text && (uint)index < (uint)text.Length && text[index] <= '\xFF':
                 next = CodePoints.Of(text[index]);
                 break;
+            case IteratorKind.Range when Source.Ref is RangeObject && Expected > 0:
+                Expected--;
+                Position += Step;
+                return Position - Step;
             case IteratorKind.Keys or IteratorKind.Items when Source.Ref is DictObject dict && TryCountKey(dict):
                 next = Kind == IteratorKind.Keys ? dict.KeyAt(index) : dict.ItemAt(index);
                 break;
             case IteratorKind.Members when Source.Ref is SetObject set && TryCountKey(set):
                 next = set.KeyAt(index);
                 break;
+            case IteratorKind.ReversedList when Source.Ref is ListObject list && (uint)(index - 1) < (uint)list.Length:
+                return list.Array[--Position];
+            default:
+                return default;
+        }
+        Position++;
+        return next;
+    }
+
+    /// <summary>Ends the iteration if no items are left and finding that out is free. Otherwise returns false with no change.</summary>
+    internal bool TryEnd()
+    {
+        switch (Kind)
+        {
+            case IteratorKind.Range:
+                return Expected <= 0;
+            case IteratorKind.List when Source.Ref is ListObject list && Position >= list.Length:
+            case IteratorKind.Tuple when Source.Ref is TupleObject tuple && Position >= tuple.Count:
+            case IteratorKind.String when Source.Ref is string text && Position == text.Length:
+                break;
+            case >= IteratorKind.Keys and <= IteratorKind.Members when Source.Table is { } table && table.Count == Expected && Position >= table.End:
+                Position++;
+                break;
             default:
                 return false;
         }
-        Position++;
-        FastPaths.Copy(ref item, ref next);
+        Source = default;
         return true;
-    }
-
-    /// <summary>Ends the iteration if a list, tuple or string has no items left. Otherwise returns false with no change.</summary>
-    internal bool TryEnd()
-    {
-        bool isOver = Kind switch
-        {
-            IteratorKind.List => Source.Ref is ListObject list && Position >= list.Length,
-            IteratorKind.Tuple => Source.Ref is TupleObject tuple && Position >= tuple.Count,
-            IteratorKind.String => Source.Ref is string text && Position == text.Length,
-            _ => false,
-        };
-        if (isOver) Source = default;
-        return isOver;
     }
 
     /// <inheritdoc cref="NativeIterator.TryTakePair"/>

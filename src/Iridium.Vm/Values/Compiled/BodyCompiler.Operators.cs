@@ -1,0 +1,286 @@
+using System.Reflection.Emit;
+using Iridium.Vm.Isa;
+
+namespace Iridium.Vm.Values;
+
+/// <remarks>Arithmetic, comparisons and branches.</remarks>
+internal sealed unsafe partial class BodyCompiler
+{
+    /// <summary>Integers below this size are exact as floats.</summary>
+    private const long MaxExact = 1L << 52;
+
+    private void WriteArithmetic(int index, Op* op, Seen seen)
+    {
+        long? constant = op->Plain == Opcode.Addiv ? op->D : IntegerBefore(index, op->C);
+        if (op->Plain is not (Opcode.Divv or Opcode.Pow or Opcode.Matmul))
+        {
+            // Two integers must never reach the code for floats.
+            WriteCase(seen, Seen.Integers | Seen.Mixed, otherwise =>
+            {
+                LoadIntegers(op, constant, otherwise);
+                WriteIntegerOperation(op);
+                Go(Entry(index + 1));
+            });
+        }
+        // x - 0 is not x + 0 for -0.0.
+        bool hasFloatCode = op->Plain is Opcode.Addv or Opcode.Subv or Opcode.Mulv or Opcode.Divv || op->Plain == Opcode.Addiv && constant != 0;
+        Seen floats = Seen.Floats | Seen.Mixed | (op->Plain == Opcode.Divv ? Seen.Integers : 0);
+        WriteCase(hasFloatCode ? seen : 0, floats, otherwise =>
+        {
+            LoadFloats(op, constant, (seen & floats & ~Seen.Floats) != 0, otherwise);
+            if (op->Plain == Opcode.Divv)
+            {
+                Load(_right);
+                _il.Emit(OpCodes.Ldc_R8, 0.0);
+                Emit(OpCodes.Beq, _fallback);
+            }
+            SetNumber(op->A, Float, () => Combine(_left, _right, op->Plain switch
+            {
+                Opcode.Subv => OpCodes.Sub,
+                Opcode.Mulv => OpCodes.Mul,
+                Opcode.Divv => OpCodes.Div,
+                _ => OpCodes.Add,
+            }));
+            Go(Entry(index + 1));
+        });
+        WriteOtherwise(index, op->Plain == Opcode.Pow || !hasFloatCode && (seen & floats) != 0 ? Seen.Other : seen);
+    }
+
+    /// <summary>Computes with <see cref="_x"/> and <see cref="_y"/>. A result that is not a 64-bit integer is left to the machine.</summary>
+    private void WriteIntegerOperation(Op* op)
+    {
+        string? check = op->Plain switch
+        {
+            Opcode.Addv or Opcode.Addiv => nameof(Integers.CanAdd),
+            Opcode.Subv => nameof(Integers.CanSubtract),
+            Opcode.Mulv => nameof(Integers.CanMultiply),
+            Opcode.Floordiv or Opcode.Mod => nameof(Integers.CanDivide),
+            Opcode.Shlv => nameof(Integers.CanShiftLeft),
+            Opcode.Shrv => nameof(Integers.CanShiftRight),
+            _ => null,
+        };
+        if (check is not null)
+        {
+            CallIntegers(check);
+            Emit(OpCodes.Brfalse, _fallback);
+        }
+        if (op->Plain is Opcode.Floordiv or Opcode.Mod) CallIntegers(op->Plain == Opcode.Mod ? nameof(Integers.Remainder) : nameof(Integers.FloorDivide));
+        else
+        {
+            Load(_x);
+            Load(_y);
+            if (op->Plain is Opcode.Shlv or Opcode.Shrv) Emit(OpCodes.Conv_I4);
+            Emit(op->Plain switch
+            {
+                Opcode.Subv => OpCodes.Sub,
+                Opcode.Mulv => OpCodes.Mul,
+                Opcode.Shlv => OpCodes.Shl,
+                Opcode.Shrv => OpCodes.Shr,
+                Opcode.Andv => OpCodes.And,
+                Opcode.Orv => OpCodes.Or,
+                Opcode.Xorv => OpCodes.Xor,
+                _ => OpCodes.Add,
+            });
+        }
+        Store(_x);
+        SetNumber(op->A, Integer, () => Load(_x));
+
+        void CallIntegers(string method)
+        {
+            Load(_x);
+            Load(_y);
+            Call(typeof(Integers), method);
+        }
+    }
+
+    private void Combine(LocalBuilder left, LocalBuilder right, OpCode operation)
+    {
+        Load(left);
+        Load(right);
+        Emit(operation);
+    }
+
+    /// <summary>Loads operands b and c into <see cref="_x"/> and <see cref="_y"/>.</summary>
+    private void LoadIntegers(Op* op, long? constant, Label otherwise)
+    {
+        RequireTag(op->B, Integer, otherwise);
+        if (constant is null) RequireTag(op->C, Integer, otherwise);
+        LoadBits(op->B);
+        Store(_x);
+        if (constant is { } number) Load(number);
+        else LoadBits(op->C);
+        Store(_y);
+    }
+
+    /// <summary>Loads operands b and c into <see cref="_left"/> and <see cref="_right"/>.</summary>
+    private void LoadFloats(Op* op, long? constant, bool acceptsIntegers, Label otherwise)
+    {
+        LoadFloat(op->B, _left);
+        if (constant is > -MaxExact and < MaxExact)
+        {
+            _il.Emit(OpCodes.Ldc_R8, (double)constant);
+            Store(_right);
+        }
+        else LoadFloat(op->C, _right);
+
+        void LoadFloat(int register, LocalBuilder target)
+        {
+            (Label isInteger, Label done) = (NewLabel(), NewLabel());
+            RequireTag(register, Float, acceptsIntegers ? isInteger : otherwise);
+            Address(register + BitsOffset);
+            Emit(OpCodes.Ldind_R8);
+            Store(target);
+            if (!acceptsIntegers) return;
+            Go(done);
+            Mark(isInteger);
+            RequireTag(register, Integer, otherwise);
+            LoadBits(register);
+            Load(MaxExact);
+            Emit(OpCodes.Add);
+            Load(2 * MaxExact);
+            Emit(OpCodes.Bge_Un, _fallback);
+            LoadBits(register);
+            Emit(OpCodes.Conv_R8);
+            Store(target);
+            Mark(done);
+        }
+    }
+
+    /// <summary>An instruction whose result is a boolean. If the next instruction branches on it, this one does so too.</summary>
+    private void WriteCondition(int index, Op* op, Seen seen)
+    {
+        (Label whenTrue, Label whenFalse) = (NewLabel(), NewLabel());
+        switch (op->Plain)
+        {
+            case Opcode.Notv: WriteTruth(op->B, seen, whenFalse, whenTrue); break;
+            case Opcode.Is: WriteIdentity(index, op, seen, whenTrue, whenFalse); break;
+            case Opcode.Isnot: WriteIdentity(index, op, seen, whenFalse, whenTrue); break;
+            case Opcode.In or Opcode.Notin:
+                Address(op->B);
+                LoadRef(op->C);
+                CallFastPath(nameof(FastPaths.Contains));
+                Decide(op->Plain == Opcode.In ? whenTrue : whenFalse, op->Plain == Opcode.In ? whenFalse : whenTrue);
+                break;
+            default: WriteComparison(index, op, seen, whenTrue, whenFalse); break;
+        }
+        WriteOtherwise(index, op->Plain is Opcode.In or Opcode.Notin ? Seen.Other : seen);
+        Op* next = op + 1;
+        bool isFused = next->Plain is Opcode.Jumpf or Opcode.Jumpt && next->A == op->A;
+        foreach (bool truth in (ReadOnlySpan<bool>)[true, false])
+        {
+            Mark(truth ? whenTrue : whenFalse);
+            bool jumps = isFused && truth == (next->Plain == Opcode.Jumpt);
+            int then = jumps ? index + 1 + next->D / Op.Bytes : isFused ? index + 2 : index + 1;
+            if (_body.IsLive(then, op->A / Op.Bytes)) SetNumber(op->A, Boolean, () => Load(truth ? 1L : 0L));
+            if (jumps) WriteJump(index + 1);
+            else Go(Entry(then));
+        }
+    }
+
+    private void WriteBranch(int index, Op* op, Seen seen)
+    {
+        (Label jump, Label next) = (NewLabel(), Entry(index + 1));
+        WriteTruth(op->A, seen, op->Plain == Opcode.Jumpt ? jump : next, op->Plain == Opcode.Jumpt ? next : jump);
+        WriteOtherwise(index, seen.HasFlag(Seen.Instance) ? Seen.Other : seen);
+        Mark(jump);
+        WriteJump(index);
+    }
+
+    /// <summary>Branches on the result of a fast path: 1 for true and 0 for false. Falls through for -1.</summary>
+    private void Decide(Label whenTrue, Label whenFalse)
+    {
+        Store(_number);
+        Load(_number);
+        Emit(OpCodes.Brfalse, whenFalse);
+        Load(_number);
+        Load(0);
+        Emit(OpCodes.Bgt, whenTrue);
+    }
+
+    private void WriteTruth(int register, Seen seen, Label whenTrue, Label whenFalse)
+    {
+        WriteCase(seen, Seen.Boolean, otherwise => TestBits(Boolean, otherwise));
+        WriteCase(seen, Seen.Integers, otherwise => TestBits(Integer, otherwise));
+        WriteCase(seen, Seen.List, otherwise =>
+        {
+            Require<ListObject>(register, otherwise);
+            RequireShape(nameof(ValueMachine.ListShape), otherwise);
+            Load(_object, Field<ListObject>(nameof(ListObject.Length)));
+            Emit(OpCodes.Brfalse, whenFalse);
+            Go(whenTrue);
+        });
+        if ((seen & (Seen.Other | Seen.Instance | Seen.Dict | Seen.Tuple)) == 0) return;
+        Address(register);
+        CallFastPath(nameof(FastPaths.TruthOfAny));
+        Decide(whenTrue, whenFalse);
+
+        void TestBits(Type tag, Label otherwise)
+        {
+            RequireTag(register, tag, otherwise);
+            LoadBits(register);
+            Emit(OpCodes.Brfalse, whenFalse);
+            Go(whenTrue);
+        }
+    }
+
+    private void WriteIdentity(int index, Op* op, Seen seen, Label whenSame, Label whenOther)
+    {
+        if (ConstantBefore(index, op->C) is var constant && constant is not null && constant->B == Special.None)
+        {
+            RequireTag(op->B, None, whenOther);
+            Go(whenSame);
+            return;
+        }
+        WriteCase(seen, Seen.Instance, otherwise =>
+        {
+            Require<InstanceObject>(op->B, otherwise);
+            Load(_object);
+            LoadRef(op->C);
+            Emit(OpCodes.Bne_Un, whenOther);
+            Go(whenSame);
+        });
+        Address(op->B);
+        Address(op->C);
+        CallFastPath(nameof(FastPaths.AreIdentical));
+        Decide(whenSame, whenOther);
+    }
+
+    private void WriteComparison(int index, Op* op, Seen seen, Label whenTrue, Label whenFalse)
+    {
+        long? constant = IntegerBefore(index, op->C);
+        // For floats, these branches are not taken if an operand is NaN, except for the one that tests inequality.
+        OpCode holds = op->Plain switch
+        {
+            Opcode.Eqv => OpCodes.Beq,
+            Opcode.Ne => OpCodes.Bne_Un,
+            Opcode.Ltv => OpCodes.Blt,
+            Opcode.Le => OpCodes.Ble,
+            Opcode.Gtv => OpCodes.Bgt,
+            _ => OpCodes.Bge,
+        };
+        WriteCase(seen, Seen.Integers, otherwise =>
+        {
+            LoadIntegers(op, constant, otherwise);
+            Branch(_x, _y);
+        });
+        WriteCase(seen, Seen.Floats | Seen.Mixed, otherwise =>
+        {
+            LoadFloats(op, constant, seen.HasFlag(Seen.Mixed), otherwise);
+            Branch(_left, _right);
+        });
+        if (!seen.HasFlag(Seen.Other)) return;
+        Address(op->B);
+        Address(op->C);
+        Load(FastPaths.OutcomesOf(op->Plain));
+        CallFastPath(op->Plain is Opcode.Eqv or Opcode.Ne ? nameof(FastPaths.TestEquality) : nameof(FastPaths.TestOrder));
+        Decide(whenTrue, whenFalse);
+
+        void Branch(LocalBuilder left, LocalBuilder right)
+        {
+            Load(left);
+            Load(right);
+            Emit(holds, whenTrue);
+            Go(whenFalse);
+        }
+    }
+}

@@ -1,0 +1,171 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+
+namespace Iridium.Vm.Values;
+
+/// <remarks>Attributes, items, iteration and small allocations.</remarks>
+internal static unsafe partial class FastPaths
+{
+    /// <summary>The most items of a list or tuple that costs no fuel to create.</summary>
+    public const int FreeItems = 16;
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static Value ReadCached(ValueMachine machine, InlineCache caches, Value target) =>
+        target.Object is { } item && caches.For(item.Shape) is { } cache ? cache.Read(machine, item) : default;
+
+    public static bool SetAttribute(InlineCache caches, object? target, Value value)
+    {
+        if (target is not InstanceObject instance || caches.For(instance.Shape) is not { } found || (uint)found.Slot >= (uint)instance.Slots.Length) return false;
+        if (found.After != instance.Shape) instance.Shape = found.After!;
+        Put(ref Item(instance.Slots, found.Slot), value);
+        return true;
+    }
+
+    /// <summary>METHOD and SPECIAL.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static bool LoadCached(ValueMachine machine, InlineCache caches, Value self, ref Value callee) =>
+        ShapeOf(machine, self) is { } shape && caches.For(shape) is { } found && found.TryLoadCallee(machine, self, ref callee);
+
+    /// <summary>Returns the key for inline caches, or null for a number or None.</summary>
+    [MethodImpl(Inlined)]
+    public static Shape? ShapeOf(ValueMachine machine, Value value) => value.Ref is string ? machine.StringShape : value.Object?.Shape;
+
+    [MethodImpl(Inlined)]
+    public static InlineCache CacheOf(ValueMachine machine, int number) =>
+        Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(
+            Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(machine.Caches), number >> InlineCache.PageBits)),
+            number & ((1 << InlineCache.PageBits) - 1));
+
+    /// <summary>GETITEM.</summary>
+    [MethodImpl(Inlined)]
+    public static Value GetItem(ValueMachine machine, object? source, Value key) =>
+        source is DictObject dict ? ItemOfDict(machine, dict, key) : key.IsInteger ? ItemOfSequence(machine, source, key.Bits) : default;
+
+    [MethodImpl(Inlined)]
+    public static Value ItemOfSequence(ValueMachine machine, object? source, long index)
+    {
+        if (source is not ListObject list) return ItemAt(machine, source, index);
+        if (index < 0) index += list.Length;
+        return list.Shape == machine.ListShape && (ulong)index < (ulong)list.Length ? Item(list.Array, (int)index) : default;
+    }
+
+    /// <summary>GETITEM of a tuple or string.</summary>
+    public static Value ItemAt(ValueMachine machine, object? source, long index)
+    {
+        if (source is TupleObject tuple && (tuple.Shape == machine.TupleShape || !tuple.Class.Has(ClassTraits.GetItem)))
+        {
+            ReadOnlySpan<Value> items = tuple.Items;
+            if (index < 0) index += items.Length;
+            return (ulong)index < (ulong)items.Length ? items[(int)index] : default;
+        }
+        if (source is not string text) return default;
+        if (index < 0) index += text.Length;
+        return (ulong)index < (ulong)text.Length && machine.Meter.CodePoints.IsSimple(text) ? CodePoints.Of(text[(int)index]) : default(Value);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static Value ItemOfDict(ValueMachine machine, DictObject dict, Value key) =>
+        (dict.Shape == machine.DictShape || !dict.Class.Has(ClassTraits.GetItem)) && dict.FindFast(ref key) is >= 0 and var place ? dict.ItemAt(place) : default;
+
+    /// <summary>GETITEM of a dict with a constant key. <see cref="Op.E"/> of the instruction is a hint for the search.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static Value ItemByName(ValueMachine machine, DictObject dict, Value key, Op* op) =>
+        key.Ref is string name && (dict.Shape == machine.DictShape || !dict.Class.Has(ClassTraits.GetItem)) && dict.FindWithHint(name, ref op->E) is >= 0 and var place
+            ? dict.ItemAt(place) : default;
+
+    /// <summary>SETITEM.</summary>
+    [MethodImpl(Inlined)]
+    public static bool SetItem(ValueMachine machine, object? target, ref Value key, ref Value item)
+    {
+        if (target is not ListObject list) return SetInDict(machine, target, ref key, ref item);
+        long index = key.Bits < 0 ? key.Bits + list.Length : key.Bits;
+        if (!key.IsInteger || list.Shape != machine.ListShape || (ulong)index >= (ulong)list.Length) return false;
+        Copy(ref Item(list.Array, (int)index), ref item);
+        return true;
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static bool SetInDict(ValueMachine machine, object? target, ref Value key, ref Value item) =>
+        target is DictObject dict && (dict.Shape == machine.DictShape || !dict.Class.Has(ClassTraits.SetItem)) && dict.TryPutFast(machine.Meter, ref key, item);
+
+    /// <summary>SETADD.</summary>
+    public static bool AddToSet(ValueMachine machine, object? target, ref Value key) => target is SetObject set && set.TryPutFast(machine.Meter, ref key, default);
+
+    /// <summary>DICTSET.</summary>
+    public static bool AddToDict(ValueMachine machine, object? target, ref Value key, ref Value item) =>
+        target is DictObject dict && dict.TryPutFast(machine.Meter, ref key, item);
+
+    /// <summary>SLICE and GETITEM. The slice object is charged for but never allocated.</summary>
+    public static Value SliceItem(ValueMachine machine, Value source, ref Value bounds) =>
+        Unsafe.Add(ref bounds, 2).IsNone ? Slice(machine, source, bounds, Unsafe.Add(ref bounds, 1), ValueMachine.IteratorBytes) : default;
+
+    /// <summary>Takes a slice of a string or a list, if the result is small enough to cost no fuel.</summary>
+    public static Value Slice(ValueMachine machine, Value source, Value from, Value to, long extraBytes)
+    {
+        const int MaxBytes = 500;
+        var text = source.Ref as string;
+        var list = source.Ref as ListObject;
+        if (!(from.IsInteger || from.IsNone) || !(to.IsInteger || to.IsNone)) return default;
+        if (text is null ? list?.Shape != machine.ListShape : !machine.Meter.CodePoints.IsSimple(text)) return default;
+        int length = text?.Length ?? list!.Length;
+        int start = from.IsNone ? 0 : Bound(from.Bits, length), count = Math.Max(0, (to.IsNone ? length : Bound(to.Bits, length)) - start);
+        long bytes = text is null ? ListObject.BytesFor(count) : count <= 1 || count == length ? 0 : ValueMachine.StringBytes(count);
+        if (bytes > MaxBytes || !machine.Meter.HasRoom(bytes + extraBytes)) return default;
+        machine.Meter.TakeFromRoom(bytes + extraBytes);
+        if (text is null) return new ListObject(ToArray(list!.Items.Slice(start, count)));
+        return count == 1 ? CodePoints.Of(text[start]) : text.Substring(start, count);
+
+        static int Bound(long index, int length) => (int)Math.Clamp(index < 0 ? index + length : index, 0, length);
+    }
+
+    public static ListObject? NewList(ValueMachine machine, ref Value first, int count) =>
+        count <= FreeItems && machine.Meter.TryTakeFreely(ListObject.BytesFor(count))
+            ? new ListObject(count == 0 ? [] : ToArray(MemoryMarshal.CreateReadOnlySpan(ref first, count))) : null;
+
+    public static TupleObject? NewTuple(ValueMachine machine, ref Value first, int count) =>
+        count is > 0 and <= FreeItems && machine.Meter.TryTakeFreely(TupleObject.BytesFor(count))
+            ? new TupleObject(MemoryMarshal.CreateReadOnlySpan(ref first, count)) : null;
+
+    public static CellObject? NewCell(ValueMachine machine, Value content) => machine.Meter.TryTakeFreely(ValueMachine.IteratorBytes) ? new CellObject(content) : null;
+
+    /// <summary>ITER over built-in data or a generator.</summary>
+    public static HeapObject? Iterate(ValueMachine machine, Value source)
+    {
+        if (source.Ref is IteratorObject iterator) return iterator;
+        if (source.Ref is GeneratorObject generator) return generator.Class == Classes.Generator ? generator : null;
+        if (source.Object is { Class.IsBuiltIn: false } || !machine.Meter.HasRoom(ValueMachine.IteratorBytes) || IteratorObject.Over(source) is not { } created) return null;
+        machine.Meter.TakeFromRoom(ValueMachine.IteratorBytes);
+        return created;
+    }
+
+    /// <summary>NEXT and UNPACK into two registers. The intermediate tuple is charged for but never allocated.</summary>
+    public static bool NextPair(ValueMachine machine, object? source, ref Value first)
+    {
+        long bytes = TupleObject.BytesFor(2);
+        bool isTaken = machine.Meter.HasRoom(bytes) && source switch
+        {
+            IteratorObject iterator => iterator.TryTakePair(ref first, ref Unsafe.Add(ref first, 1)),
+            GeneratorObject => false,
+            NativeIterator native => native.TryTakePair(ref first, ref Unsafe.Add(ref first, 1)),
+            _ => false,
+        };
+        if (isTaken) machine.Meter.TakeFromRoom(bytes);
+        return isTaken;
+    }
+
+    /// <summary>Returns the first item of a tuple or list that has the right length for UNPACK, or a null reference.</summary>
+    public static ref Value ItemsToUnpack(ValueMachine machine, object? source, int count)
+    {
+        if (source is TupleObject tuple && tuple.Count == count && (tuple.Shape == machine.TupleShape || !tuple.Class.Has(ClassTraits.Iteration)))
+            return ref MemoryMarshal.GetReference(tuple.Items);
+        return ref source is ListObject list && list.Length == count && list.Shape == machine.ListShape ? ref Item(list.Array, 0) : ref Unsafe.NullRef<Value>();
+    }
+
+    public static bool Unpack(ValueMachine machine, ref Value first, object? source, int count)
+    {
+        ref Value items = ref ItemsToUnpack(machine, source, count);
+        if (Unsafe.IsNullRef(ref items)) return false;
+        for (int index = 0; index < count; index++) Copy(ref Unsafe.Add(ref first, index), ref Unsafe.Add(ref items, index));
+        return true;
+    }
+}

@@ -1,0 +1,200 @@
+using System.Runtime.CompilerServices;
+using Iridium.Vm.Isa;
+
+namespace Iridium.Vm.Values;
+
+/// <remarks>Arithmetic and comparisons. A test returns 1 for true, 0 for false, or -1 if it needs the machine.</remarks>
+internal static unsafe partial class FastPaths
+{
+    /// <summary>The longest strings that can be searched, and compared or copied, without extra fuel.</summary>
+    private const int FreeSearch = 31, FreeLength = 63;
+
+    /// <summary>Comparison outcomes as bit flags. An operator is the set of outcomes for which it is true.</summary>
+    private const int Unknown = 0, Less = 1, Equal = 2, Greater = 4, Unequal = 8;
+
+    /// <summary>ADDV … ADDIV.</summary>
+    public static bool Arithmetic(ref Value r, Op* op)
+    {
+        ref Value result = ref At(ref r, op->A);
+        ref Value x = ref At(ref r, op->B);
+        if (op->Plain == Opcode.Addiv) return AddTo(ref result, ref x, op->D);
+        ref Value y = ref At(ref r, op->C);
+        return op->Plain switch
+        {
+            Opcode.Addv => Add(ref result, ref x, ref y),
+            Opcode.Subv => Subtract(ref result, ref x, ref y),
+            Opcode.Mulv => Multiply(ref result, ref x, ref y),
+            Opcode.Divv => Divide(ref result, ref x, ref y),
+            // A power raises on overflow, whereas a product becomes infinite.
+            Opcode.Pow => y is { IsInteger: true, Bits: 2 } && (x.IsInteger || Math.Abs(x.Float) < 1e150) && Multiply(ref result, ref x, ref x),
+            _ => x.IsInteger && y.IsInteger && OnIntegers(ref result, x.Bits, y.Bits, op->Plain),
+        };
+    }
+
+    [MethodImpl(Inlined)]
+    public static bool Add(ref Value result, ref Value x, ref Value y) =>
+        x.IsInteger && y.IsInteger ? Integers.CanAdd(x.Bits, y.Bits) && Set(ref result, x.Bits + y.Bits)
+        : BothFloat(ref x, ref y, out double a, out double b) ? Set(ref result, a + b)
+        : x.Ref is RunningTotal && AddToTotal(ref result, ref x, y);
+
+    [MethodImpl(Inlined)]
+    public static bool Subtract(ref Value result, ref Value x, ref Value y) =>
+        x.IsInteger && y.IsInteger ? Integers.CanSubtract(x.Bits, y.Bits) && Set(ref result, x.Bits - y.Bits)
+        : BothFloat(ref x, ref y, out double a, out double b) && Set(ref result, a - b);
+
+    [MethodImpl(Inlined)]
+    public static bool Multiply(ref Value result, ref Value x, ref Value y) =>
+        x.IsInteger && y.IsInteger ? Integers.CanMultiply(x.Bits, y.Bits) && Set(ref result, x.Bits * y.Bits)
+        : BothFloat(ref x, ref y, out double a, out double b) && Set(ref result, a * b);
+
+    /// <remarks><c>x - 0</c> is not <c>x + 0</c> for -0.0.</remarks>
+    [MethodImpl(Inlined)]
+    public static bool AddTo(ref Value result, ref Value x, long number) =>
+        x.IsInteger ? Integers.CanAdd(x.Bits, number) && Set(ref result, x.Bits + number) : x.IsFloat && number != 0 && Set(ref result, x.Float + number);
+
+    /// <remarks>Integers that are not exact as floats must be rounded only once, after the division.</remarks>
+    private static bool Divide(ref Value result, ref Value x, ref Value y) =>
+        !IsLarge(ref x) && !IsLarge(ref y) && BothFloat(ref x, ref y, out double a, out double b) && b != 0 && Set(ref result, a / b);
+
+    [MethodImpl(Inlined)]
+    public static bool OnIntegers(ref Value result, long x, long y, Opcode operation) => operation switch
+    {
+        Opcode.Mulv => Integers.CanMultiply(x, y) && Set(ref result, x * y),
+        Opcode.Floordiv => Integers.CanDivide(x, y) && Set(ref result, Integers.FloorDivide(x, y)),
+        Opcode.Mod => Integers.CanDivide(x, y) && Set(ref result, Integers.Remainder(x, y)),
+        Opcode.Shlv => Integers.CanShiftLeft(x, y) && Set(ref result, x << (int)y),
+        Opcode.Shrv => Integers.CanShiftRight(x, y) && Set(ref result, x >> (int)y),
+        Opcode.Andv => Set(ref result, x & y),
+        Opcode.Orv => Set(ref result, x | y),
+        Opcode.Xorv => Set(ref result, x ^ y),
+        _ => false,
+    };
+
+    [MethodImpl(Inlined)]
+    public static bool Negate(ref Value result, ref Value x) =>
+        x.IsInteger ? x.Bits != long.MinValue && Set(ref result, -x.Bits) : x.IsFloat && Set(ref result, -x.Float);
+
+    private static bool AddToTotal(ref Value result, ref Value total, Value item)
+    {
+        if (!Unsafe.As<RunningTotal>(total.Ref!).TryAddInline(item)) return false;
+        Copy(ref result, ref total);
+        return true;
+    }
+
+    [MethodImpl(Inlined)]
+    private static bool Set(ref Value result, long number)
+    {
+        result = new Value(Value.IntegerTag, number);
+        return true;
+    }
+
+    [MethodImpl(Inlined)]
+    private static bool Set(ref Value result, double number)
+    {
+        result = new Value(Value.FloatTag, BitConverter.DoubleToInt64Bits(number));
+        return true;
+    }
+
+    public static bool IsLarge(ref Value number) => number.Ref == Value.IntegerTag && Math.Abs(number.Bits / 2) >= 1L << 52;
+
+    [MethodImpl(Inlined)]
+    private static bool BothFloat(ref Value x, ref Value y, out double a, out double b)
+    {
+        b = 0;
+        return TryFloat(ref x, out a) && TryFloat(ref y, out b);
+    }
+
+    [MethodImpl(Inlined)]
+    private static bool TryFloat(ref Value x, out double number)
+    {
+        number = x.Ref == Value.FloatTag ? x.Float : x.Bits;
+        return x.Ref == Value.FloatTag || x.Ref == Value.IntegerTag;
+    }
+
+    /// <summary>EQV … GE.</summary>
+    [MethodImpl(Inlined)]
+    public static int Compare(ref Value x, ref Value y, Opcode comparison) =>
+        comparison is Opcode.Eqv or Opcode.Ne ? TestEquality(ref x, ref y, OutcomesOf(comparison)) : TestOrder(ref x, ref y, OutcomesOf(comparison));
+
+    /// <summary>Returns the outcomes for which a comparison is true.</summary>
+    [MethodImpl(Inlined)]
+    public static int OutcomesOf(Opcode comparison) => comparison switch
+    {
+        Opcode.Eqv => Equal,
+        Opcode.Ne => ~Equal,
+        Opcode.Ltv => Less,
+        Opcode.Le => Less | Equal,
+        Opcode.Gtv => Greater,
+        _ => Greater | Equal,
+    };
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static int TestEquality(ref Value x, ref Value y, int outcomes) => Test(Relate(ref x, ref y, isEquality: true), outcomes);
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static int TestOrder(ref Value x, ref Value y, int outcomes) => Test(Relate(ref x, ref y, isEquality: false), outcomes);
+
+    private static int Test(int relation, int outcomes) => relation == Unknown ? -1 : (relation & outcomes) != 0 ? 1 : 0;
+
+    [MethodImpl(Inlined)]
+    private static int Relate(ref Value x, ref Value y, bool isEquality)
+    {
+        if (x.IsInteger && y.IsInteger) return x.Bits < y.Bits ? Less : x.Bits > y.Bits ? Greater : Equal;
+        if (x.Ref is string { Length: <= FreeLength } left && y.Ref is string right)
+            return AreEqual(left, right) ? Equal : isEquality ? Unequal : PlainData.CompareStrings(left, right) < 0 ? Less : Greater;
+        if (!BothFloat(ref x, ref y, out double a, out double b)) return isEquality ? RelateByIdentity(x, y) : Unknown;
+        if (IsLarge(ref x) || IsLarge(ref y)) return Unknown;
+        return a < b ? Less : a > b ? Greater : a == b ? Equal : Unequal;
+    }
+
+    /// <summary>Most unequal strings differ in their length or first character, which saves a call.</summary>
+    [MethodImpl(Inlined)]
+    public static bool AreEqual(string left, string right) =>
+        ReferenceEquals(left, right) || left.Length == right.Length && left.GetPinnableReference() == right.GetPinnableReference() && left == right;
+
+    /// <summary>Equality of None, and of instances that do not define it.</summary>
+    private static int RelateByIdentity(Value x, Value y)
+    {
+        return IsOnlyItself(x) && (IsOnlyItself(y) || y.Object is null) || IsOnlyItself(y) && x.Object is null
+            ? x.Ref == y.Ref ? Equal : Unequal : Unknown;
+
+        static bool IsOnlyItself(Value value) => value.IsNone
+            || value.Ref is InstanceObject { Payload.IsBound: false } item && !item.Class.Has(ClassTraits.Equality | ClassTraits.Inequality);
+    }
+
+    /// <summary>IS, unless the operands can be of a type whose equal values count as the same object.</summary>
+    [MethodImpl(Inlined)]
+    public static int AreIdentical(ref Value x, ref Value y) =>
+        !y.IsNone && x.Ref is string or TupleObject or BytesObject or ByteArrayObject or BigIntegerObject ? -1 : x.Ref == y.Ref && x.Bits == y.Bits ? 1 : 0;
+
+    [MethodImpl(Inlined)]
+    public static int Truth(ref Value x) => x.IsBoolean || x.IsInteger || x.IsNone ? x.Bits != 0 ? 1 : 0 : TruthOfAny(ref x);
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static int TruthOfAny(ref Value x) => !ValueMachine.TryTruth(x, out bool truth) ? -1 : truth ? 1 : 0;
+
+    /// <summary>IN.</summary>
+    public static int Contains(ref Value item, object? container)
+    {
+        int place = container switch
+        {
+            DictObject dict when !dict.Class.Has(ClassTraits.Contains) => dict.FindFast(ref item),
+            SetObject set when !set.Class.Has(ClassTraits.Contains) => set.FindFast(ref item),
+            TupleObject { Count: <= 8, Class.IsBuiltIn: true } tuple => FindAmongFew(tuple.Items, ref item),
+            string { Length: <= FreeSearch } text when item.Ref is string { Length: 1 } one => text.IndexOf(one[0]),
+            _ => -2,
+        };
+        return place >= 0 ? 1 : place + 1;
+    }
+
+    /// <returns>The index, -1 if the item is absent, or -2 if a comparison needs the machine.</returns>
+    private static int FindAmongFew(ReadOnlySpan<Value> items, ref Value item)
+    {
+        // A NaN is found by identity, although it equals nothing.
+        if (item.IsFloat) return -2;
+        for (int index = 0; index < items.Length; index++)
+            if (Relate(ref item, ref Unsafe.AsRef(in items[index]), isEquality: true) is var relation && relation is Equal or Unknown)
+                return relation == Equal ? index : -2;
+        return -1;
+    }
+}

@@ -1,0 +1,62 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+
+namespace Iridium.Vm.Values;
+
+/// <summary>
+/// The fast paths of both engines: common cases of common instructions, with the same result, fuel and memory as
+/// <see cref="ValueMachine.Execute"/>. A method that returns false, null or an unbound value has changed nothing, and none throws.
+/// </summary>
+internal static unsafe partial class FastPaths
+{
+    private const MethodImplOptions Inlined = MethodImplOptions.AggressiveInlining;
+
+    /// <summary>Returns a register by its byte offset from the first one, as in <see cref="Op"/>.</summary>
+    [MethodImpl(Inlined)]
+    public static ref Value At(ref Value r, int register) => ref Unsafe.AddByteOffset(ref r, (nint)register);
+
+    /// <summary>Returns an element whose index is known to be in range.</summary>
+    [MethodImpl(Inlined)]
+    public static ref Value Item(Value[] items, int index) => ref Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(items), index);
+
+    /// <summary>Copies between spans that do not overlap. For a few values, a loop is faster than the runtime's bulk copy.</summary>
+    public static void CopyAll(ReadOnlySpan<Value> from, Span<Value> to)
+    {
+        if (from.Length > 6) from.CopyTo(to);
+        else for (int index = 0; index < from.Length; index++) Store(ref to[index], ref Unsafe.AsRef(in from[index]));
+    }
+
+    public static Value[] ToArray(ReadOnlySpan<Value> items)
+    {
+        var array = new Value[items.Length];
+        CopyAll(items, array);
+        return array;
+    }
+
+    /// <summary>Skips the write barrier when the tag is unchanged, as when a number replaces a number.</summary>
+    [MethodImpl(Inlined)]
+    public static void Copy(ref Value to, ref Value from)
+    {
+        if (to.Ref != from.Ref) Unsafe.AsRef(in to.Ref) = from.Ref;
+        Unsafe.AsRef(in to.Bits) = from.Bits;
+    }
+
+    /// <inheritdoc cref="Copy"/>
+    [MethodImpl(Inlined)]
+    public static void Put(ref Value to, Value value)
+    {
+        if (to.Ref != value.Ref) Unsafe.AsRef(in to.Ref) = value.Ref;
+        Unsafe.AsRef(in to.Bits) = value.Bits;
+    }
+
+    /// <summary>
+    /// For a destination that held another type. Storing the integer tag as a constant needs no write barrier.
+    /// </summary>
+    [MethodImpl(Inlined)]
+    public static void Store(ref Value to, ref Value from)
+    {
+        Unsafe.AsRef(in to.Bits) = from.Bits;
+        if (from.Ref == Value.IntegerTag) Unsafe.AsRef(in to.Ref) = Value.IntegerTag;
+        else Unsafe.AsRef(in to.Ref) = from.Ref;
+    }
+}

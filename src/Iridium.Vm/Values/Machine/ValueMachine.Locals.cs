@@ -1,0 +1,101 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+
+namespace Iridium.Vm.Values;
+
+/// <remarks>Where a frame's registers are: on the machine's stack, or in the <see cref="Locals"/> of compiled code.</remarks>
+public sealed unsafe partial class ValueMachine
+{
+    /// <summary>The address on the thread's stack below which compiled code makes no calls, or 0 while none is running.</summary>
+    internal nuint StackLimit;
+
+    /// <summary>The function that compiled code has most recently had to interpret, or null.</summary>
+    internal Op* Missed;
+
+    /// <summary>The end of the arguments of the native function that compiled code has most recently called.</summary>
+    private Value* _argumentsEnd;
+
+    /// <summary>The first register of the current frame.</summary>
+    internal ref Value Window => ref Register(0);
+
+    /// <param name="depth">It must not exceed <see cref="Depth"/>, or be less than <see cref="PlainFrames"/>.</param>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal ref Frame FrameOf(int depth) => ref Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(Frames), (uint)depth);
+
+    /// <summary>Returns a register of the current frame by its offset in bytes.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal ref Value Register(ushort distance)
+    {
+        Value* locals = FrameOf(Depth).Locals;
+        return ref locals is null ? ref Stack[Base + (distance >> 4)] : ref locals[distance >> 4];
+    }
+
+    /// <summary>Returns a register of any active frame by its number.</summary>
+    private ref Value RegisterOf(int depth, int register) =>
+        ref Frames[depth].HasLocal(register) ? ref Frames[depth].Locals[register] : ref Stack[BaseOf(depth) + register];
+
+    private int BaseOf(int depth) => depth == Depth ? Base : Frames[depth + 1].CallerBase;
+
+    /// <summary>The number of a frame's registers, without those that the frame of its callee overlaps.</summary>
+    private int CountRegisters(int depth) => (depth == Depth ? Frames[depth].Top : Math.Min(Frames[depth].Top, BaseOf(depth + 1))) - BaseOf(depth);
+
+    /// <summary>Moves the current frame's registers into the locals of the compiled code that continues it.</summary>
+    /// <returns>The frame's depth.</returns>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    internal int Adopt(Value* locals, int count)
+    {
+        Locals.Load(locals, ref Stack[Base], count);
+        FrameOf(Depth).Locals = locals;
+        return Depth;
+    }
+
+    /// <summary>Moves a frame's registers back to the machine's stack, because its compiled code exits.</summary>
+    internal void Spill(int depth)
+    {
+        ref Frame frame = ref Frames[depth];
+        Span<Value> registers = Stack.AsSpan(BaseOf(depth), CountRegisters(depth));
+        for (int register = 0; register < registers.Length && frame.HasLocal(register); register++) FastPaths.Copy(ref registers[register], ref frame.Locals[register]);
+        frame.Locals = null;
+        frame.FirstMoved = 0;
+    }
+
+    /// <summary>Spills all compiled frames, because a .NET exception is about to unwind them.</summary>
+    /// <returns>False, for use as an exception filter.</returns>
+    internal bool SpillFramesFrom(int depth)
+    {
+        for (; depth <= Depth; depth++)
+            if (Frames[depth].Locals is not null) Spill(depth);
+        return false;
+    }
+
+    /// <summary>Moves the arguments of a CALLV from the locals to the machine's stack, where they can be bound and become a frame.</summary>
+    private void MoveArguments(ref Frame frame, Op* op)
+    {
+        int first = op->A / Op.Bytes + 1, end = first + op->B + (op->C != 0 ? 1 : 0);
+        ref Value window = ref Stack[Base];
+        for (int register = first; register < end; register++) FastPaths.Copy(ref Unsafe.Add(ref window, register), ref frame.Locals[register]);
+        frame.FirstMoved = (ushort)first;
+    }
+
+    /// <summary>Clears stale registers so that they keep no objects alive.</summary>
+    private void ClearDeadSlots()
+    {
+        for (int depth = 1; depth <= Depth; depth++)
+        {
+            ref Frame frame = ref Frames[depth];
+            (FunctionBody body, int instruction, _) = FrameAt(depth);
+            (int first, int count) = (BaseOf(depth), CountRegisters(depth));
+            // The current instruction might have written its result before completing.
+            int result = depth == Depth ? Next->A / Op.Bytes : -1;
+            bool isCalling = depth == Depth && Next->Plain == Isa.Opcode.Callv && frame.FirstMoved == 0;
+            for (int register = 0; register < body.Registers; register++)
+            {
+                bool isDead = register >= count || register >= body.Variables && register != result && !IsLive(body, depth, instruction, register);
+                if (register < count && (isDead || frame.HasLocal(register)) && !IsArgument(first + register)) Stack[first + register] = default;
+                if (frame.Locals is not null && (isDead || !frame.HasLocal(register)) && !(isCalling && register > result && frame.Locals + register < _argumentsEnd))
+                    frame.Locals[register] = default;
+            }
+        }
+        Stack.AsSpan(Math.Min(Stack.Length, Math.Max(Frames[Depth].Top, _native.End))).Clear();
+    }
+}
