@@ -47,7 +47,7 @@ internal static class DeploymentsPage
               <div>{Each(code.Modules.Index(), module => Card(module.Item.File,
                 Source(earlier is null ? module.Item.Text : (module.Index == 0 ? earlier.Modules.FirstOrDefault() : earlier.Modules.FirstOrDefault(one => one.File == module.Item.File))?.Text ?? "", module.Item.Text),
                 When(earlier is not null, $"""<span class="muted">Changes from version {shown - 1} to {shown}</span>""")))}</div>
-              <div>{Card("Versions", H($"""<ol class="list">{Each(versions.Reverse().Take(ShownVersions), version => VersionRow(visit, version, status, shown))}</ol>"""))}
+              <div>{Card("Versions", H($"""<ol class="list">{Each(versions.Reverse().Take(ShownVersions), version => VersionRow(visit, version, status, shown))}</ol>{LagNote(status)}"""))}
                 <div>{(rejections.IsEmpty ? None : Card("Instances that rejected the upgrade", H($"""<ul class="list">{rejections}</ul>""")))}</div>
                 {(visit.Can(IridiumRoles.Call) && current.Kind == ProgramKind.Service && shown == current.Version ? ProgramActions.CallForms(visit, code, current.Name, asksForKey: true) : None)}</div>
             </div>
@@ -69,6 +69,10 @@ internal static class DeploymentsPage
             "Deploy the previous source as a new version? This does not undo migrations.", "danger"))}
         {When(!code.Modules.IsEmpty, $"""<a class="button primary" href="{visit.Link("editor", ("name", current.Name))}">Edit</a>""")}
         """);
+
+    private static Html LagNote(RolloutStatus status) =>
+        When(status.Current.Canary is null && status.Rejections.IsEmpty && status.Versions.Any(usage => usage.Version < status.Current.Version && usage.Instances > 0),
+            $"""<footer class="muted">A passivated instance is upgraded when its next call or timer activates it.</footer>""");
 
     private static Html VersionRow(Visit visit, Deployment version, RolloutStatus status, int shown)
     {
