@@ -25,11 +25,8 @@ internal sealed class WorkflowsBenchmark : IBenchmark
             total += 1
         """;
 
-    /// <summary>
-    /// By then .NET has optimized the hot code, which takes it many seconds of one core, and the node has reached its limit of active
-    /// programs, so that each new workflow also pays for a passivation.
-    /// </summary>
-    private const int WarmUpWorkflows = 12_000;
+    /// <summary>Under load on two cores, .NET is still optimizing the hot code after 15 s. Both systems get the same time.</summary>
+    private const int WarmUpSeconds = 18;
 
     public string Verb => "workflows";
 
@@ -63,8 +60,8 @@ internal sealed class WorkflowsBenchmark : IBenchmark
         if (options.Wants("steps"))
         {
             using RestateService? restate = RestateService.TryStart();
-            WarmUp(iridium);
-            if (restate is not null) WarmUp(restate);
+            Rate(iridium, WarmUpSeconds);
+            if (restate is not null) Rate(restate, WarmUpSeconds);
             yield return Duel.Run("workflows of three steps", "1/s", options.Rounds, () => Rate(iridium), "3 x", restate is null ? [] : [("Restate", () => Rate(restate))]).Single();
         }
         if (options.Filter != "waiting") yield break;
@@ -77,13 +74,11 @@ internal sealed class WorkflowsBenchmark : IBenchmark
 
         double Ask(string what) => double.Parse(iridium.Post($"/workflow/{what}"));
 
-        void WarmUp(CounterService service)
+        double Rate(CounterService service, int seconds = 3)
         {
             service.IsWorkflow = true;
-            service.Create(CounterService.Clients, options.Scaled(WarmUpWorkflows));
+            return service.Create(CounterService.Clients, int.MaxValue, TimeSpan.FromSeconds(seconds) * options.Scale).PerSecond;
         }
-
-        double Rate(CounterService service) => service.Create(CounterService.Clients, int.MaxValue, TimeSpan.FromSeconds(3) * options.Scale).PerSecond;
     }
 
     private static async Task<double> MedianAsync(int count, Func<Task> request)
