@@ -57,13 +57,7 @@ internal sealed class WorkflowsBenchmark : IBenchmark
         iridium.Post("/workflow/call");
         if (options.Wants("gather")) yield return Duel.Run("20 host calls of 500 ms under gather", "ms", options.Rounds, () => Ask("gather"), "600").Single();
         if (options.Wants("query")) yield return Duel.Run("a query", "ms", options.Rounds, () => Ask("query"), "0.5 x", ("a durable call", () => Ask("call"))).Single();
-        if (options.Wants("steps"))
-        {
-            using RestateService? restate = RestateService.TryStart();
-            Rate(iridium, WarmUpSeconds);
-            if (restate is not null) Rate(restate, WarmUpSeconds);
-            yield return Duel.Run("workflows of three steps", "1/s", options.Rounds, () => Rate(iridium), "3 x", restate is null ? [] : [("Restate", () => Rate(restate))]).Single();
-        }
+        foreach (Figure figure in options.Wants("steps") ? Steps(iridium, options) : []) yield return figure;
         if (options.Filter != "waiting") yield break;
         for (int quarter = 1, count = options.Scaled(25_000); quarter <= 4; quarter++)
         {
@@ -73,11 +67,30 @@ internal sealed class WorkflowsBenchmark : IBenchmark
         }
 
         double Ask(string what) => double.Parse(iridium.Post($"/workflow/{what}"));
+    }
 
-        double Rate(CounterService service, int seconds = 3)
+    private static IEnumerable<Figure> Steps(IridiumService iridium, BenchmarkOptions options)
+    {
+        using RestateService? restate = RestateService.TryStart();
+        (List<double> ours, List<double> theirs) = ([], []);
+        // Iridium comes last. Its warm-up's instances would otherwise reach their idle timeout, and be passivated, during Restate's rounds.
+        if (restate is not null) Run(restate, WarmUpSeconds);
+        Run(iridium, WarmUpSeconds);
+        yield return Duel.Run(
+            "workflows of three steps", "1/s", options.Rounds, () => Rate(iridium, ours), "3 x", restate is null ? [] : [("Restate", () => Rate(restate, theirs))]).Single();
+        yield return new Figure("the servers' CPU time for a workflow", Duel.Median(ours), "ms", restate is null ? null : "Restate", restate is null ? null : Duel.Median(theirs), 0);
+
+        double Rate(CounterService service, List<double> cpuTimes)
+        {
+            Load load = Run(service, seconds: 3);
+            cpuTimes.Add(load.CpuMilliseconds);
+            return load.PerSecond;
+        }
+
+        Load Run(CounterService service, int seconds)
         {
             service.IsWorkflow = true;
-            return service.Create(CounterService.Clients, int.MaxValue, TimeSpan.FromSeconds(seconds) * options.Scale).PerSecond;
+            return service.Create(CounterService.Clients, int.MaxValue, TimeSpan.FromSeconds(seconds) * options.Scale);
         }
     }
 
