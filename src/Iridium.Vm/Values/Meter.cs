@@ -48,12 +48,6 @@ public sealed class Meter
     /// </summary>
     internal int Seed { get; set; }
 
-    /// <summary>
-    /// Whether tuples, frozensets and ranges hash as in release 1.0, whose programs have those hashes stored in dicts
-    /// and variables.
-    /// </summary>
-    internal bool HasOldHashes { get; init; }
-
     /// <summary>The program's cache for indexing strings by code point.</summary>
     internal CodePoints CodePoints => _codePoints ??= new();
 
@@ -253,14 +247,22 @@ public sealed class Meter
 
     /// <summary>Adds levels to the native recursion depth until the result is disposed.</summary>
     /// <exception cref="ProgramError">The maximum depth is exceeded.</exception>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal NestingScope Nest(int levels)
     {
         Reach(Nesting + levels);
-        if (Nesting + levels > MaxNesting)
-            throw new ProgramError(ErrorKind.RecursionError, "maximum recursion depth exceeded");
-        if (Nesting > 0) RuntimeHelpers.EnsureSufficientExecutionStack();
+        if (Nesting + levels > SafeNesting) CheckNesting(levels);
         Nesting += levels;
         return new NestingScope(this, levels);
+    }
+
+    /// <summary>So few levels fit in the stack that any native function can count on.</summary>
+    private const int SafeNesting = 8;
+
+    private void CheckNesting(int levels)
+    {
+        if (Nesting + levels > MaxNesting) throw new ProgramError(ErrorKind.RecursionError, "maximum recursion depth exceeded");
+        RuntimeHelpers.EnsureSufficientExecutionStack();
     }
 
     internal readonly ref struct NestingScope(Meter meter, int levels)

@@ -35,6 +35,8 @@ internal static partial class PlainData
             return true;
         }
         equal = false;
+        if (OfSameLibraryType(left, right))
+            using (meter.Nest(depth + 1)) return Unsafe.As<LibraryObject>(left.Ref!).TryEquals(meter, right, out equal);
         if (ComparesByProgram(left) || ComparesByProgram(right))
         {
             if (left.Ref is not InstanceObject first || right.Ref is not InstanceObject second || first.Class != second.Class) return false;

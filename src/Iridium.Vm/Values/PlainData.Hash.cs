@@ -19,6 +19,7 @@ internal static partial class PlainData
     public static bool TryHash(Meter meter, Value value, int seed, out long hash) => TryHash(meter, value, seed, 0, out hash);
 
     /// <summary>Hashes a string. The result is deterministic for a seed and hard to predict without it.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static long HashString(string text, int seed) =>
         HashBytes(MemoryMarshal.AsBytes(text.AsSpan()), seed);
 
@@ -135,16 +136,13 @@ internal static partial class PlainData
             case ComplexObject complex:
                 hash = HashFloat(complex.Number.Real) + 1_000_003 * HashFloat(complex.Number.Imaginary);
                 return true;
-            case RangeObject range when !meter.HasOldHashes:
+            case RangeObject range:
                 return TryHashAll(meter,
                     [range.Count, range.Count > 0 ? range.Start : Value.None, range.Count > 1 ? range.Step : Value.None],
                     seed, depth, out hash);
-            case RangeObject range:
-                hash = (range.Count * 31 + (range.Count > 0 ? range.Start : 0)) * 31 + (range.Count > 1 ? range.Step : 0);
-                return true;
             case SliceObject slice:
                 if (!TryHashAll(meter, [slice.Start, slice.Stop, slice.Step], seed, depth, out hash)) return false;
-                if (!meter.HasOldHashes) hash -= CompoundHash.OfLength(3);
+                hash -= CompoundHash.OfLength(3);
                 return true;
             case BoundMethod method when method.Self.Ref is HeapObject self && method.Function.Ref is HeapObject function:
                 hash = HashIdentity(meter, self) * 31 + HashIdentity(meter, function);
@@ -164,7 +162,7 @@ internal static partial class PlainData
     {
         CheckDepth(meter, depth, "while calculating a hash");
         meter.Work(items.Length);
-        var all = new CompoundHash(meter, items.Length, isOrdered: true);
+        var all = new CompoundHash(items.Length, isOrdered: true);
         foreach (Value item in items)
         {
             if (!TryHash(meter, item, seed, depth + 1, out hash)) return false;
@@ -179,7 +177,7 @@ internal static partial class PlainData
         if ((hash = set.CachedHash(seed)) != 0) return true;
         CheckDepth(meter, depth, "while calculating a hash");
         meter.Work(set.Count);
-        var all = new CompoundHash(meter, set.Count, isOrdered: false);
+        var all = new CompoundHash(set.Count, isOrdered: false);
         set.ChargeForDeletedEntries(meter);
         for (int index = 0; index < set.End; index++)
         {

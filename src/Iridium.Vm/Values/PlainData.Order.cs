@@ -73,6 +73,11 @@ internal static partial class PlainData
         Meter meter, Value left, Value right, string comparison, int depth, out bool holds)
     {
         holds = false;
+        if (OfSameLibraryType(left, right) && TryCompare(meter, left, right, depth, out int order))
+        {
+            holds = Holds(order, comparison);
+            return true;
+        }
         if (!HasUserOrdering(left) && !HasUserOrdering(right)) return TryOrderContent(meter, left, right, comparison, out holds, depth);
         if (left.Ref is not InstanceObject first || right.Ref is not InstanceObject second || first.Class != second.Class) return false;
         ComparedFields.Methods methods = first.Class.GeneratedMethods;
@@ -116,6 +121,11 @@ internal static partial class PlainData
         order = 0;
         using (meter.Nest(depth + 1)) return left.Ref is LibraryObject item && item.TryCompare(meter, right, out order);
     }
+
+    /// <summary>Whether both values are of one built-in type of the library, such as dates. Testing for that first saves many others.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static bool OfSameLibraryType(Value left, Value right) =>
+        left.Object is { Class.Create: not null } item && item.Shape == right.Object?.Shape && item is LibraryObject;
 
     private static bool IsSetLike(Value value) =>
         value.Ref is SetObject || value.Ref is DictViewObject view && view.Class != DictViewObject.Values;

@@ -119,13 +119,5 @@ public sealed class ModuleTests
         Assert.InRange(small - plain, 1, (whole - plain) / 5);
     }
 
-    [Fact]
-    public void Programs_of_the_first_release_keep_the_hashes_that_they_have_stored()
-    {
-        var meter = new Meter(long.MaxValue, seed: 0) { HasOldHashes = true };
-        Assert.True(PlainData.TryHash(meter, new TupleObject(1, 2, Value.None), seed: 0, out long hash));
-        Assert.Equal(4037796914209092617, hash);
-    }
-
     private static string Run(string source) => ScriptRunner.Run(source, Files.GetValueOrDefault);
 }

@@ -62,7 +62,7 @@ internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompo
     public override bool TryHash(Meter meter, int seed, out long hash)
     {
         // Hash like a frozenset, to match an equal typing.Union.
-        var all = new CompoundHash(meter, _types!.Count, isOrdered: false);
+        var all = new CompoundHash(_types!.Count, isOrdered: false);
         meter.Work(_types.Count / 4);
         foreach (Value type in _types.Items)
         {

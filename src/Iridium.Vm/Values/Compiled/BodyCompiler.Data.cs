@@ -401,7 +401,15 @@ internal sealed unsafe partial class BodyCompiler
             Call(typeof(IteratorObject), nameof(IteratorObject.TryEnd));
             Emit(OpCodes.Brtrue, ended);
         });
-        WriteOtherwise(index, seen.HasFlag(Seen.Iterator) ? Seen.Other : seen);
+        if (seen.HasFlag(Seen.Other))
+        {
+            Load(Argument.Machine);
+            Load(op);
+            Pointer(0);
+            CallMachine(nameof(ValueMachine.PerformNext));
+            ContinueIfDone(index);
+        }
+        else WriteOtherwise(index, seen.HasFlag(Seen.Iterator) ? Seen.Other : seen);
         Mark(ended);
         WriteJump(index);
     }

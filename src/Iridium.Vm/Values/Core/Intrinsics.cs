@@ -10,7 +10,7 @@ internal static class Intrinsics
     {
         // Lookup of dict and set keys by hash. The prelude compares keys that have user-defined equality.
         { "_as_hash", "value, /", static (ref call) =>
-            HashOf(call.Meter, call[0]) is var hash && hash == -1 && !call.Meter.HasOldHashes ? -2 : hash },
+            HashOf(call.Meter, call[0]) is var hash && hash == -1 ? -2 : hash },
         { "_combine_hashes", "hashes, is_ordered, /", CombineHashes },
         { "_cache_hash", "items, hash, /", static (ref call) =>
             { (call[0].Ref as SetObject)?.CacheHash(call.Meter.Seed, call.Integer(1)); return call[1]; } },
@@ -82,7 +82,7 @@ internal static class Intrinsics
     {
         ReadOnlySpan<Value> hashes = call.Object<ListObject>(0).Items;
         call.Work(hashes.Length);
-        var all = new CompoundHash(call.Meter, hashes.Length, isOrdered: call[1].Bits != 0);
+        var all = new CompoundHash(hashes.Length, isOrdered: call[1].Bits != 0);
         foreach (Value one in hashes) all.Add(one.Bits);
         return all.Finish();
     }

@@ -56,7 +56,7 @@ internal static unsafe partial class FastPaths
     public static bool TryAppend(ValueMachine machine, ListObject list, ref Value item)
     {
         if (list.Length == list.Array.Length && !list.TryGrowFreely(machine.Meter)) return false;
-        Store(ref Item(list.Array, list.Length++), ref item);
+        Initialize(ref Item(list.Array, list.Length++), item);
         return true;
     }
 

@@ -17,7 +17,9 @@ internal static unsafe partial class FastPaths
     {
         if (target is not InstanceObject instance || caches.For(instance.Shape) is not { } found || (uint)found.Slot >= (uint)instance.Slots.Length) return false;
         if (found.After != instance.Shape) instance.Shape = found.After!;
-        Put(ref Item(instance.Slots, found.Slot), value);
+        ref Value slot = ref Item(instance.Slots, found.Slot);
+        if (slot.Ref == value.Ref) Put(ref slot, value);
+        else Initialize(ref slot, value);
         return true;
     }
 
@@ -131,6 +133,7 @@ internal static unsafe partial class FastPaths
     /// <summary>ITER over built-in data or a generator.</summary>
     public static HeapObject? Iterate(ValueMachine machine, Value source)
     {
+        if (source.Ref is ListObject list && list.Shape == machine.ListShape) return machine.Meter.TryTakeFreely(ValueMachine.IteratorBytes) ? new IteratorObject(list) : null;
         if (source.Ref is IteratorObject iterator) return iterator;
         if (source.Ref is GeneratorObject generator) return generator.Class == Classes.Generator ? generator : null;
         if (source.Object is { Class.IsBuiltIn: false } || !machine.Meter.HasRoom(ValueMachine.IteratorBytes) || IteratorObject.Over(source) is not { } created) return null;

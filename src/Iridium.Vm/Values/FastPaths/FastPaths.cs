@@ -23,7 +23,7 @@ internal static unsafe partial class FastPaths
     public static void CopyAll(ReadOnlySpan<Value> from, Span<Value> to)
     {
         if (from.Length > 6) from.CopyTo(to);
-        else for (int index = 0; index < from.Length; index++) Store(ref to[index], ref Unsafe.AsRef(in from[index]));
+        else for (int index = 0; index < from.Length; index++) Initialize(ref to[index], from[index]);
     }
 
     public static Value[] ToArray(ReadOnlySpan<Value> items)
@@ -49,14 +49,13 @@ internal static unsafe partial class FastPaths
         Unsafe.AsRef(in to.Bits) = value.Bits;
     }
 
-    /// <summary>
-    /// For a destination that held another type. Storing the integer tag as a constant needs no write barrier.
-    /// </summary>
+    /// <summary>For a destination that is new or held another type. Storing the tag of a number as a constant needs no write barrier.</summary>
     [MethodImpl(Inlined)]
-    public static void Store(ref Value to, ref Value from)
+    public static void Initialize(ref Value to, Value value)
     {
-        Unsafe.AsRef(in to.Bits) = from.Bits;
-        if (from.Ref == Value.IntegerTag) Unsafe.AsRef(in to.Ref) = Value.IntegerTag;
-        else Unsafe.AsRef(in to.Ref) = from.Ref;
+        Unsafe.AsRef(in to.Bits) = value.Bits;
+        if (value.Ref == Value.IntegerTag) Unsafe.AsRef(in to.Ref) = Value.IntegerTag;
+        else if (value.Ref == Value.FloatTag) Unsafe.AsRef(in to.Ref) = Value.FloatTag;
+        else Unsafe.AsRef(in to.Ref) = value.Ref;
     }
 }

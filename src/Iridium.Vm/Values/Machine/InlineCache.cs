@@ -78,7 +78,7 @@ internal sealed class InlineCache
 
     public InlineCache? Next;
 
-    /// <summary>The index of the slot, dict entry or module variable.</summary>
+    /// <summary>The index of the slot, tuple item, dict entry or module variable.</summary>
     public int Slot;
 
     public MemberPlace Place;
@@ -111,7 +111,7 @@ internal sealed class InlineCache
             case MemberPlace.Constant:
                 return Member;
             case MemberPlace.TupleField:
-                return target is TupleObject tuple ? Unsafe.As<TupleField>(Member.Ref!).Of(tuple) : default;
+                return target is TupleObject tuple && (uint)Slot < (uint)tuple.Count ? tuple.Items[Slot] : default;
             case MemberPlace.Global:
                 return machine.Globals[Slot].Ref is GrowingString ? default : machine.Globals[Slot];
             default:

@@ -43,6 +43,7 @@ public sealed unsafe partial class ValueMachine
             case ClassObject @class:
                 if (@class.WorkToFind(name) == 0 && member.Ref is null or FunctionObject or NativeFunction)
                     ResolveInClass(cache, @class, name, hasReceiver: false);
+                else if (type.IsBuiltIn && member.Ref is PropertyObject) (cache.Place, cache.Member) = (MemberPlace.Property, member);
                 break;
             case ModuleObject module:
                 if (type.IsBuiltIn && name is not ['_', ..]) ResolveInModule(cache, module, name);
@@ -59,7 +60,7 @@ public sealed unsafe partial class ValueMachine
         if (IsData(member))
         {
             cache.Member = member;
-            if (member.Ref is TupleField) cache.Place = MemberPlace.TupleField;
+            if (member.Ref is TupleField field) (cache.Place, cache.Slot) = (MemberPlace.TupleField, field.Index);
             else if (member.Ref is PropertyObject { Class.IsBuiltIn: true } && !FindMember(shape.Class, "__getattr__").IsBound)
                 cache.Place = MemberPlace.Property;
             return;

@@ -18,9 +18,11 @@ public sealed unsafe partial class ValueMachine
     /// <summary>CALLV: the callee is in register a, with its arguments above it.</summary>
     internal bool CallRegisters(Op* op)
     {
-        if (FrameOf(Depth).Locals is null) return CallOnStack(op, Stack[Base + op->A / Op.Bytes]);
+        ref Value callee = ref Register(op->A);
+        if (callee.Ref is ClassObject { IsBuiltIn: false } type && TryCreateRecord(op, type, ref callee) is { } isDone) return isDone;
+        if (FrameOf(Depth).Locals is null) return CallOnStack(op, callee);
         MoveArguments(ref FrameOf(Depth), op);
-        if (!CallOnStack(op, Register(op->A))) return false;
+        if (!CallOnStack(op, callee)) return false;
         FrameOf(Depth).FirstMoved = 0;
         return true;
     }
@@ -62,6 +64,8 @@ public sealed unsafe partial class ValueMachine
     private bool Invoke(ReturnKind kind, Value callee, ReadOnlySpan<Value> arguments)
     {
         (int window, int count) = (Frames[Depth].Top, arguments.Length);
+        if (callee.Ref is NativeFunction { TakesClass: false } small && small.Parameters.NeedsOnlyDefaults(count, FewArguments.Count))
+            return RunWithFewArguments(kind, small, arguments);
         EnsureStack(window + count);
         FastPaths.CopyAll(arguments, Stack.AsSpan(window));
         if (count < FreeArguments && callee.Ref is FunctionObject function) return Enter(kind, function, window, count, TupleObject.Empty);

@@ -92,9 +92,23 @@ public sealed unsafe partial class ValueMachine
         Meter.BeginInstruction();
         EnsureStack(Base + op->A / Op.Bytes + (int)(first - callee) + body.Registers);
         var registers = new Value[body.Registers];
-        for (int index = 0; index < count; index++) FastPaths.Store(ref registers[index], ref first[index]);
+        for (int index = 0; index < count; index++) FastPaths.Initialize(ref registers[index], first[index]);
         foreach (CellObject cell in function.Cells) registers[count++] = cell;
         Locals.Store(callee, NewGenerator(ReturnKind.Store, body, registers));
+        return SettleAfter(op);
+    }
+
+    /// <summary>NEXT of an iterator that is neither a generator nor over built-in data.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    internal bool PerformNext(Op* op, Value* locals)
+    {
+        ref Value source = ref locals[op->B / Op.Bytes];
+        if (source.Ref is not NativeIterator iterator) return Perform(op);
+        Next = op;
+        Meter.BeginInstruction();
+        Value item = NextOf(iterator, source);
+        if (!item.IsBound) return EndOrComplete(op) && SettleAfter(op);
+        Locals.Store(locals + op->A / Op.Bytes, item);
         return SettleAfter(op);
     }
 

@@ -56,7 +56,9 @@ public sealed unsafe partial class ValueMachine
         if (type.WorkToFind("") > 0) return Instantiation.General;
         object? maker = FindMember(type, "__new__").Ref, initializer = FindOverride(type, "__init__").Ref;
         type.Initializer = initializer as FunctionObject;
-        if (maker == _index.Find(Classes.Object, "__new__").Ref && initializer is null or FunctionObject) return Instantiation.Object;
+        bool isObject = maker == _index.Find(Classes.Object, "__new__").Ref && initializer is null or FunctionObject;
+        type.Shortcut = initializer is null ? maker as CallShortcut : isObject && type.Initializer is { Code.TakesRest: true } ? ShortcutOf(type.Initializer) : null;
+        if (isObject) return Instantiation.Object;
         if (maker == _index.Find(Classes.Dict, "__new__").Ref && initializer is FunctionObject) return Instantiation.Dict;
         bool isPlainException = maker is NativeFunction { FastPath: FastPath.NewException } && !type.IsSubclassOf(Classes.Of(ErrorKind.UnicodeError))
             && (initializer is FunctionObject || initializer == _index.Find(Classes.Of(ErrorKind.BaseException), "__init__").Ref);

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Iridium.Vm.Isa;
 
@@ -62,8 +63,17 @@ public sealed unsafe partial class ValueMachine
     {
         Value iterator = Register(op->B);
         if (iterator.Ref is GeneratorObject generator) return Resume(ReturnKind.Next, generator, Value.None);
-        if (TryNext(iterator, out Value item)) return Complete(ReturnKind.Next, item);
-        return Outcome == NativeOutcome.Nothing ? JumpFrom(op) : Complete(ReturnKind.Next, default);
+        return TryNext(iterator, out Value item) ? Complete(ReturnKind.Next, item) : EndOrComplete(op);
+    }
+
+    /// <summary>Continues a NEXT that has got no item.</summary>
+    private bool EndOrComplete(Op* op) => Outcome == NativeOutcome.Nothing ? JumpFrom(op) : CompleteWithOutcome(ReturnKind.Next);
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private Value NextOf(NativeIterator native, Value iterator)
+    {
+        var call = new NativeCall(this, ref iterator, 1);
+        using (Meter.Nest(1)) return native.Next(ref call);
     }
 
     /// <summary>Gets the next item of an iterator that is not a generator.</summary>
@@ -75,8 +85,7 @@ public sealed unsafe partial class ValueMachine
             case IteratorObject builtIn:
                 return builtIn.TryNext(Meter, out item);
             case NativeIterator native:
-                var call = new NativeCall(this, ref iterator, 1);
-                using (Meter.Nest(1)) item = native.Next(ref call);
+                item = NextOf(native, iterator);
                 return item.IsBound;
             default:
                 Value method = FindMember(iterator, "__next__");

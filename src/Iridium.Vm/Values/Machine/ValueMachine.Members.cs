@@ -194,7 +194,7 @@ public sealed unsafe partial class ValueMachine
         int place = order.Length;
         while (place > 0 && order[place - 1] != super.After) place--;
         // With single inheritance, the rest of the order is that of the next class, whose lookups are cached.
-        return place < order.Length && order.AsSpan(place).SequenceEqual(order[place].Mro, ReferenceEqualityComparer.Instance)
+        return place < order.Length && order.Length - place == order[place].Mro.Length
             ? FindMember(order[place], name) : FindFromMroIndex(super.Start, name, place);
     }
 

@@ -34,6 +34,26 @@ public sealed unsafe partial class ValueMachine
         return length == 1 ? CodePoints.Of(digits[0]) : new string(digits[..length]);
     }
 
+    /// <summary>Runs an operator, a getter or a similar function, without copying its arguments to the machine's stack.</summary>
+    private bool RunWithFewArguments(ReturnKind kind, NativeFunction native, ReadOnlySpan<Value> arguments)
+    {
+        FewArguments buffer = default;
+        Value[] defaults = native.Parameters.Defaults;
+        for (int index = 0; index < defaults.Length; index++) Locals.Store((Value*)&buffer + index, index < arguments.Length ? arguments[index] : defaults[index]);
+        Value result = RunBound(native, ref buffer[0], defaults.Length);
+        // Only these outcomes can lead to another call without a frame or an instruction in between.
+        if (!result.IsBound || kind == ReturnKind.Truth) RuntimeHelpers.EnsureSufficientExecutionStack();
+        return Complete(kind, result);
+    }
+
+    [InlineArray(Count)]
+    private struct FewArguments
+    {
+        public const int Count = 4;
+
+        private Value _first;
+    }
+
     /// <summary>Runs a native function immediately.</summary>
     private bool Run(ReturnKind kind, NativeFunction native, int window, int count, TupleObject names)
     {

@@ -173,7 +173,9 @@ public sealed unsafe partial class ValueMachine
         if (kind is not (ReturnKind.Store or ReturnKind.Next)
             && (kind is < ReturnKind.InPlace or > ReturnKind.OperatorLast || result.Ref == SingletonObject.NotImplemented))
             return FinishOther(kind, result);
-        FastPaths.Store(ref Register(Next->A), ref result);
+        Value* locals = FrameOf(Depth).Locals;
+        if (locals is null) FastPaths.Initialize(ref Stack[Base + Next->A / Op.Bytes], result);
+        else Locals.Store(locals + Next->A / Op.Bytes, result);
         return true;
     }
 

@@ -54,7 +54,7 @@ public sealed unsafe partial class ValueMachine
     {
         Program = program;
         _limits = limits;
-        Meter = new Meter(limits.HeapBytes, seed, limits.InstructionFuel) { HasOldHashes = IsFirstReleaseImage };
+        Meter = new Meter(limits.HeapBytes, seed, limits.InstructionFuel);
         Stack = new Value[InitialStack + Margin];
         Frames = new Frame[PlainFrames];
         Globals = new Value[program.Globals.Length];

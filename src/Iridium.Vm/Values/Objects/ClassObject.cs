@@ -107,8 +107,13 @@ internal sealed class ClassObject : HeapObject
     internal FunctionObject? Initializer;
 
     /// <summary>The <c>__init__</c> if a call is known to do nothing else but create a plain instance; otherwise null.</summary>
-    internal FunctionObject? DirectInitializer =>
-        Instantiation == Instantiation.Object && IsConcrete && (Class.IsBuiltIn || !Class.Has(ClassTraits.Call) && Class.WorkToFind("") == 0) ? Initializer : null;
+    internal FunctionObject? DirectInitializer => Instantiation == Instantiation.Object && IsConcrete && IsCalledPlainly ? Initializer : null;
+
+    /// <summary>The shortcut of <see cref="Initializer"/> or, if there is none, of <c>__new__</c>.</summary>
+    internal CallShortcut? Shortcut;
+
+    /// <summary>Whether the metaclass has no say in calls of this class, and finding that out is free.</summary>
+    internal bool IsCalledPlainly => Class.IsBuiltIn || !Class.Has(ClassTraits.Call) && Class.WorkToFind("") == 0;
 
     /// <summary>Whether the class has at least one of the traits.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -279,7 +284,7 @@ internal sealed class ClassObject : HeapObject
         // Only special members decide the rest, so a counter in a class does not slow down its instances.
         if (!isSpecial) return;
         meter.Work(4 * Mro.Length);
-        (_traits, Instantiation, Initializer, IsConcrete) = (default, default, null, false);
+        (_traits, Instantiation, Initializer, Shortcut, IsConcrete) = (default, default, null, null, false);
     }
 
     /// <summary>

@@ -10,19 +10,18 @@ internal sealed class FunctionObject : HeapObject
     {
         Body = body;
         Cells = cells;
-        Name = body.Code.Name;
-        QualifiedName = body.Code.QualifiedName;
         if (body.Code.Defaults >= 0) TakeDefaults(((TupleObject)body.Program.Constants[body.Code.Defaults].Ref!).Items);
     }
 
     public FunctionCode Code => Body.Code;
 
-    public string Name { get; set; }
+    // These are null until they differ from the code's, so that creating a closure stores few references.
+    public string Name { get => field ?? Code.Name; set; }
 
-    public string QualifiedName { get; set; }
+    public string QualifiedName { get => field ?? Code.QualifiedName; set; }
 
     /// <summary>The defaults of the last positional parameters.</summary>
-    public TupleObject Defaults { get; internal set; } = TupleObject.Empty;
+    public TupleObject Defaults { get => field ?? TupleObject.Empty; internal set; }
 
     /// <summary>The defaults of keyword-only parameters, or null.</summary>
     public DictObject? KeywordDefaults { get; internal set; }
@@ -60,8 +59,8 @@ internal sealed class FunctionObject : HeapObject
 
     internal override void Visit(IFieldVisitor fields)
     {
-        ((ObjectVisitor)fields).Visit(ref Body);
-        (string? name, string? qualified) = (Name, QualifiedName);
+        (string? name, string? qualified) = Body is null ? (null, null) : (Name, QualifiedName);
+        ((ObjectVisitor)fields).Visit(ref Body!);
         fields.Visit(ref name);
         fields.Visit(ref qualified);
         (Name, QualifiedName) = (name!, qualified!);

@@ -1,5 +1,3 @@
-using System.Runtime.CompilerServices;
-
 namespace Iridium.Vm.Values;
 
 /// <summary>
@@ -11,7 +9,7 @@ namespace Iridium.Vm.Values;
 /// If a key's hash or equality is user-defined, <see cref="TryFind(Meter, Value, out int)"/> returns false and the
 /// prelude performs the lookup with <see cref="FindHash"/>.
 /// </remarks>
-internal abstract class HashTable : HeapObject
+internal abstract partial class HashTable : HeapObject
 {
     private const int WithoutBuckets = 8;
 
@@ -80,6 +78,7 @@ internal abstract class HashTable : HeapObject
     /// <exception cref="ProgramError">The key is unhashable.</exception>
     public bool TryFind(Meter meter, Value key, out int index)
     {
+        if ((index = FindFast(ref key)) != Undecided) return true;
         index = -1;
         if (!PlainData.TryHash(meter, key, _seed, out long hash)) return false;
         return TryFind(meter, key, Fold(hash), out index);
@@ -101,90 +100,6 @@ internal abstract class HashTable : HeapObject
         for (int index = BucketOf(hash) - 1; index >= 0 && _entries[index].Key.Ref is string text; index = _entries[index].Next - 1)
             if (_entries[index].Hash == hash && text == key) return index;
         return -1;
-    }
-
-    /// <summary>The fast path for a string, an integer or an object that is hashed by identity, among keys of the same type.</summary>
-    /// <returns>
-    /// The index, -1 if the key is absent, or -2 if <see cref="TryFind(Meter, Value, out int)"/> is needed.
-    /// </returns>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal int FindFast(ref Value key) =>
-        key.Ref == Value.IntegerTag ? Probe(key.Bits) : key.Ref is string text ? Probe(text) : key.Ref is InstanceObject item ? Probe(item) : -2;
-
-    /// <summary>
-    /// Like <see cref="FindFast"/>, but first looks where the key was in the previous table, since records have the same keys in the
-    /// same order. No search in so small a table costs fuel, so the hint changes no price.
-    /// </summary>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal int FindWithHint(string key, ref int hint)
-    {
-        if (_used > FreeSteps || key.Length > FreeLength) return Probe(key);
-        int index = hint;
-        if ((uint)index < (uint)_used && _entries[index].Key.Ref is string text && text == key) return index;
-        if ((index = Probe(key)) >= 0) hint = index;
-        return index;
-    }
-
-    /// <summary>Adds a key or replaces its value, if <see cref="FindFast"/> applies and any growth is free. Otherwise returns false with no change.</summary>
-    internal bool TryPutFast(Meter meter, ref Value key, Value item)
-    {
-        int index = FindFast(ref key);
-        if (index >= 0) FastPaths.Put(ref _entries[index].Item, item);
-        if (index != -1) return index >= 0;
-        if (_used == _entries.Length && (_used >= FreeSteps || Count != _used || !meter.HasRoom(EntryBytes * WithoutBuckets))) return false;
-        meter.BeginStep();
-        AddFolded(meter, key, Fold(key.IsInteger ? PlainData.HashInteger(key.Bits) : key.Ref is string text ? PlainData.HashString(text, _seed) : key.Object!.Identity), item);
-        return true;
-    }
-
-    /// <summary>Finds a string by direct comparison, which is faster than hashing in a small table.</summary>
-    /// <returns>The same as <see cref="FindFast"/>; -2 if the table is large or a key is not a plain string.</returns>
-    private int FindSame(string key)
-    {
-        if (_buckets is not null) return -2;
-        ReadOnlySpan<Entry> entries = _entries.AsSpan(0, _used);
-        // Usually both are the same constant object.
-        for (int index = 0; index < entries.Length; index++)
-            if (ReferenceEquals(entries[index].Key.Ref, key)) return index;
-        for (int index = 0; index < entries.Length; index++)
-        {
-            if (entries[index].Key.Ref is not string text) return -2;
-            if (FastPaths.AreEqual(text, key)) return index;
-        }
-        return -1;
-    }
-
-    private int Probe(string key)
-    {
-        if (key.Length > FreeLength) return -2;
-        if (FindSame(key) is >= -1 and var same) return same;
-        int index = FirstNearby(Fold(PlainData.HashString(key, _seed)));
-        return index < 0 || _entries[index].Key.String == key ? index : -2;
-    }
-
-    private int Probe(InstanceObject key)
-    {
-        if (key.Identity == 0 || key.Mark == Shared || key.Payload.IsBound || key.Class.Has(ClassTraits.Hash | ClassTraits.Unhashable)) return -2;
-        int index = FirstNearby(Fold(key.Identity));
-        return index < 0 || _entries[index].Key.Ref == key ? index : -2;
-    }
-
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private int Probe(long key)
-    {
-        int index = FirstNearby(Fold(PlainData.HashInteger(key)));
-        return index < 0 || _entries[index].Key.IsInteger && _entries[index].Key.Bits == key ? index : -2;
-    }
-
-    /// <summary>Returns the first entry with a hash, -1 if there is none, or -2 if the chain is long enough to cost fuel.</summary>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private int FirstNearby(int hash)
-    {
-        if (_buckets is not { } buckets) return Scan(0, hash);
-        int index = buckets[hash & (buckets.Length - 1)] - 1;
-        for (int steps = 0; index >= 0 && _entries[index].Hash != hash; index = _entries[index].Next - 1)
-            if (++steps == FreeSteps) return -2;
-        return index;
     }
 
     /// <summary>
@@ -337,9 +252,10 @@ internal abstract class HashTable : HeapObject
 
     private protected bool TryPut(Meter meter, Value key, Value item, bool replace)
     {
-        if (!PlainData.TryHash(meter, key, _seed, out long hash) || !TryFind(meter, key, Fold(hash), out int index)) return false;
-        if (index < 0) AddFolded(meter, key, Fold(hash), item);
-        else if (replace) _entries[index].Item = item;
+        int index = Probe(key, needsHash: true, out int hash);
+        if (index == Undecided && !(PlainData.TryHash(meter, key, _seed, out long full) && TryFind(meter, key, hash = Fold(full), out index))) return false;
+        if (index < 0) AddFolded(meter, key, hash, item);
+        else if (replace) FastPaths.Put(ref _entries[index].Item, item);
         return true;
     }
 
@@ -407,8 +323,8 @@ internal abstract class HashTable : HeapObject
         }
         int index = _used++;
         ref Entry entry = ref _entries[index];
-        FastPaths.Store(ref entry.Key, ref key);
-        FastPaths.Store(ref entry.Item, ref item);
+        FastPaths.Initialize(ref entry.Key, key);
+        FastPaths.Initialize(ref entry.Item, item);
         entry.Hash = hash;
         Count++;
         if (_buckets is not null) Link(index);

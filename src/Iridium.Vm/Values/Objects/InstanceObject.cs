@@ -128,7 +128,7 @@ internal sealed class InstanceObject : HeapObject
     {
         Value payload = Payload;
         fields.Visit(ref payload);
-        if (payload.IsBound) _payload = new StrongBox<Value>(payload);
+        if (payload.IsBound) (_payload ??= new StrongBox<Value>()).Value = payload;
         // The visitor has already handled the shape.
         fields.Visit(ref Slots, Shape.IsOpen ? 1 : Shape.Count);
     }

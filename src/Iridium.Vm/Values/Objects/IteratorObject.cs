@@ -40,6 +40,8 @@ internal sealed class IteratorObject : HeapObject
 
     private static readonly Shape[] Shapes = [.. Types.Select(type => type.EmptyShape)];
 
+    private static readonly Shape OfList = Shapes[(int)IteratorKind.List];
+
     /// <summary>Creates an iterator.</summary>
     /// <param name="kind">The kind of collection.</param>
     /// <param name="source">The collection.</param>
@@ -53,6 +55,10 @@ internal sealed class IteratorObject : HeapObject
         if (kind >= IteratorKind.ReversedList) Position = source.String?.Length ?? source.Table?.End ?? Math.Max(0, source.Object?.PlainLength ?? 0);
     }
 
+    /// <summary>The most frequent iterator needs none of the other constructor's tests.</summary>
+    public IteratorObject(ListObject list)
+        : base(OfList) => Source = list;
+
     public IteratorKind Kind;
 
     /// <summary>The collection, or an unbound value once the iterator is exhausted.</summary>
@@ -61,7 +67,7 @@ internal sealed class IteratorObject : HeapObject
     /// <summary>Creates an iterator over built-in data, or returns null for any other value.</summary>
     public static IteratorObject? Over(Value value) => value.Ref switch
     {
-        ListObject => new IteratorObject(IteratorKind.List, value),
+        ListObject list => new IteratorObject(list),
         TupleObject => new IteratorObject(IteratorKind.Tuple, value),
         string => new IteratorObject(IteratorKind.String, value),
         DictObject => new IteratorObject(IteratorKind.Keys, value),
@@ -120,10 +126,15 @@ internal sealed class IteratorObject : HeapObject
 
     internal IteratorObject Copy() => new(Kind, Source) { Position = Position, Expected = Expected, Step = Step };
 
-    /// <summary>
-    /// Whether this is a list iterator with items left, so that <see cref="TryTakePlain"/> will succeed.
-    /// </summary>
-    internal bool HasListItem => Kind == IteratorKind.List && Source.Ref is ListObject list && (ulong)Position < (ulong)list.Length;
+    /// <summary>Whether this is an iterator over a sequence with items left, so that <see cref="TryTakePlain"/> will succeed.</summary>
+    internal bool HasPlainItem => Kind switch
+    {
+        IteratorKind.List => Source.Ref is ListObject list && (ulong)Position < (ulong)list.Length,
+        IteratorKind.Tuple => Source.Ref is TupleObject tuple && (ulong)Position < (ulong)tuple.Count,
+        IteratorKind.String => Source.Ref is string text && (ulong)Position < (ulong)text.Length && text[(int)Position] <= '\xFF',
+        IteratorKind.Range => Source.Ref is RangeObject && Expected > 0,
+        _ => false,
+    };
 
     /// <summary>
     /// Gets the next item if that costs neither fuel nor memory. Otherwise returns false with no change.

@@ -55,7 +55,7 @@ internal sealed class ListObject : HeapObject
     {
         int length = Length;
         if ((uint)length >= (uint)Array.Length) Grow(meter, length + 1);
-        Array[length] = item;
+        FastPaths.Initialize(ref Array[length], item);
         Length = length + 1;
     }
 

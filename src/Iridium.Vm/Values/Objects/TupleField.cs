@@ -9,6 +9,9 @@ internal sealed class TupleField(long index, string? documentation) : LibraryObj
     public static ClassObject Type { get; } =
         new("_tuplegetter", "collections", Classes.Object, static () => new TupleField(0, null));
 
+    /// <summary>The position of the item, or -1 if no tuple can have it.</summary>
+    public int Index => _index is >= 0 and < int.MaxValue ? (int)_index : -1;
+
     public string? Documentation => _documentation;
 
     public override void VisitFields(IFieldVisitor fields)

@@ -25,7 +25,7 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     private readonly Stack<HeapObject> _waiting = new();
     private readonly StringIdentitySet _texts = _spareStrings?.Target as StringIdentitySet ?? new();
     private long _bytes;
-    private long _stringReferences;
+    private long _strings, _stringReferences;
     private int _mark;
     private bool _isReadOnly;
     private Action<HeapObject>? _met;
@@ -83,7 +83,7 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
             Machine.Meter.SharedShapes = classes.Sum(type => type.EmptyShape.SharedCount);
         }
         // Every reference to a string is looked up by its identity.
-        objects += _texts.Count + _stringReferences / 3;
+        objects += _strings + _stringReferences / 2;
         _texts.Clear();
         _spareStrings = new WeakReference(_texts);
         return objects;
@@ -154,6 +154,8 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
         ref string? recent = ref _recent[(text.Length * 31 + text[0] * 7 + text[^1]) & (RecentStrings - 1)];
         if (ReferenceEquals(recent, text)) return;
         recent = text;
-        if (Machine.Program.NumberOf(text) == -1 && _texts.Add(text)) _bytes += ValueMachine.StringBytes(text.Length);
+        if (!_texts.Add(text) || Machine.Program.NumberOf(text) != -1) return;
+        _strings++;
+        _bytes += ValueMachine.StringBytes(text.Length);
     }
 }

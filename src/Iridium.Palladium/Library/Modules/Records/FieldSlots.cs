@@ -90,7 +90,7 @@ internal sealed class FieldSlots
         bool isNew = instance.Shape == instance.Class.EmptyShape;
         if (isNew && _newShape is not null && instance.Slots.Length >= values.Length)
         {
-            for (int index = 0; index < values.Length; index++) instance.Slots[index] = values[index];
+            for (int index = 0; index < values.Length; index++) FastPaths.Initialize(ref instance.Slots[index], values[index]);
             instance.Shape = _newShape;
             return;
         }

@@ -36,6 +36,7 @@ internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictO
             return default;
         machine.Meter.Work(1 + keywords.Length + (arguments.Length - 1 == fields.Length && keywords.IsEmpty ? 0 : ArgumentBinder.WorkFor(fields)));
         machine.Meter.Take(TupleObject.BytesFor(fields.Length));
+        if (arguments.Length - 1 == fields.Length && keywords.IsEmpty) return new TupleObject(type, arguments[1..]);
         var values = new Value[fields.Length];
         if (!FieldValues.TryBind(fields, fields.Length, arguments[1..], keywords, values)) return default;
         for (int index = arguments.Length - 1 - keywords.Length; index < values.Length; index++)

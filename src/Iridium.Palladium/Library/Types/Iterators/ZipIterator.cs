@@ -50,7 +50,7 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
         _isStrict && call.Machine.Outcome == NativeOutcome.Nothing ? CheckLengths(ref call, ended) : default;
 
     internal override bool TryTakePair(ref Value first, ref Value second) =>
-        _sources is [{ Ref: IteratorObject left }, { Ref: IteratorObject { HasListItem: true } right }] && left != right
+        _sources is [{ Ref: IteratorObject left }, { Ref: IteratorObject { HasPlainItem: true } right }] && left != right
         && left.TryTakePlain(ref first) && right.TryTakePlain(ref second);
 
     /// <summary>Checks that the other sources are also exhausted.</summary>

@@ -61,7 +61,7 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
     public override bool TryHash(Meter meter, int seed, out long hash)
     {
         hash = PlainData.HashInteger(Charge(meter).Count);
-        return meter.HasOldHashes || PlainData.TryHash(
+        return PlainData.TryHash(
             meter, new TupleObject(hash, Count > 0 ? _start : Value.None, Count > 1 ? _step : Value.None), seed, out hash);
     }
 
