@@ -91,6 +91,12 @@ internal sealed partial class FunctionCompiler
     {
         int positional = Temporary();
         int named = Temporary();
+        if (TryForward(arguments, positional, named))
+        {
+            At(span);
+            Emit(Opcode.Callx, callee);
+            return;
+        }
         Emit(Opcode.List, positional, positional, d: 0);
         if (arguments.All(argument => argument.Kind is ArgumentKind.Positional or ArgumentKind.Star)) LoadNone(named);
         else Emit(Opcode.Dict, named, named, d: 0);
@@ -110,6 +116,29 @@ internal sealed partial class FunctionCompiler
         At(span);
         Emit(Opcode.Callx, callee);
     }
+
+    /// <summary>Passes a function's own <c>*args</c> and <c>**kwargs</c> on without copying them, which CALLX allows.</summary>
+    private bool TryForward(ImmutableArray<Argument> arguments, int positional, int named)
+    {
+        Argument? keywords = arguments is [.., { Kind: ArgumentKind.DoubleStar } last] && IsCollector(last.Value, NameUse.DoubleStar) ? last : null;
+        ImmutableArray<Argument> others = keywords is null ? arguments : arguments[..^1];
+        if (others.Any(other => other.Kind is ArgumentKind.Keyword or ArgumentKind.DoubleStar)) return false;
+        if (others is [{ Kind: ArgumentKind.Star } only] && IsCollector(only.Value, NameUse.Star)) Evaluate(only.Value, positional);
+        else if (keywords is null) return false;
+        else if (others.IsEmpty) LoadConstant(TupleObject.Empty, positional);
+        else
+        {
+            Emit(Opcode.List, positional, positional, d: 0);
+            AddUnpacked(others, positional, named);
+        }
+        EvaluateOrNone(keywords?.Value, named);
+        return true;
+    }
+
+    /// <summary>Whether an expression is a parameter that still holds the tuple or dict that its call made.</summary>
+    private bool IsCollector(Expression expression, NameUse kind) =>
+        expression is Expression.Name name && _scope.Kind != ScopeKind.Class && _scope.Find(name.Id) is { IsDeclaredNonlocal: false } variable
+        && (variable.Owner.UseOf(variable.Name) & (kind | NameUse.Bound)) == kind;
 
     /// <summary>Adds arguments to a list and a dict. Positional ones, starred or not, are evaluated before keywords.</summary>
     private void AddUnpacked(ImmutableArray<Argument> arguments, int positional, int named)

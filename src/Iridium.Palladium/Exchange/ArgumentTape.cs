@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Iridium.Vm.Values;
 
@@ -45,21 +46,21 @@ internal sealed class ArgumentTape
         return true;
     }
 
+    /// <remarks>Optimized from the first call, as <see cref="ValueReader"/> is.</remarks>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    private bool TryAppend(DictObject dict, int depth)
+    {
+        if (!TryOpen(dict.Class, dict.Count, depth)) return false;
+        for (int index = 0; index < dict.End; index++)
+            if (dict.IsAt(index) && !(TryAppend(dict.KeyAt(index), depth) && TryAppend(dict.ItemAt(index), depth))) return false;
+        return true;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool TryAppend(Value value, int depth)
     {
-        switch (value.Ref)
-        {
-            case string text:
-                _bytes += ValueMachine.StringBytes(text.Length);
-                break;
-            case DictObject dict:
-                if (!TryOpen(dict.Class, dict.Count, depth + 1)) return false;
-                for (int index = 0; index < dict.End; index++)
-                    if (dict.IsAt(index) && !(TryAppend(dict.KeyAt(index), depth + 1) && TryAppend(dict.ItemAt(index), depth + 1))) return false;
-                return true;
-            case ListObject list: return TryAppend(list.Class, list.Items, depth + 1);
-            case var _ when value.Object is not null: return false;
-        }
+        if (value.Ref is string text) _bytes += ValueMachine.StringBytes(text.Length);
+        else if (value.Object is { } item) return item is DictObject dict ? TryAppend(dict, depth + 1) : item is ListObject list && TryAppend(list.Class, list.Items, depth + 1);
         _entries.Add(value);
         return true;
     }

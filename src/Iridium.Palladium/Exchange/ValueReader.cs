@@ -160,6 +160,8 @@ internal sealed class ValueReader
         return new TupleObject(items);
     }
 
+    /// <remarks>Optimized from the first call, because a host passes thousands of objects before .NET would optimize it.</remarks>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private DictObject ReadMembers(Meter meter, object item, Member[] members, int depth)
     {
         var record = new DictObject(meter, Classes.Record);
@@ -169,7 +171,7 @@ internal sealed class ValueReader
             object? value = member.Get(item);
             // The serializer has checked that the names differ.
             if (member.IsWritten?.Invoke(item, value) != false)
-                record.Add(meter, member.Name, PlainData.HashString(member.Name, meter.Seed), Read(meter, value, depth));
+                record.Add(meter, member.Name, PlainData.HashString(member.Name, meter.Seed), value is string text ? NewString(meter, text) : Read(meter, value, depth));
         }
         return record;
     }

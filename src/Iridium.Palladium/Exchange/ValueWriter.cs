@@ -38,7 +38,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     [ThreadStatic]
     private static (ArrayBufferWriter<byte> Buffer, Utf8JsonWriter Json)? _spare;
 
-    private JsonSerializerOptions? _seededOptions;
+    private JsonSerializerOptions Seeded => field ??= SeededComparer.AddTo(options);
 
     private readonly record struct Walk(int Depth, StrongBox<long> BytesLeft)
     {
@@ -49,7 +49,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         {
             if (Depth == MaxDepth) throw TooDeep();
             value = value.Ref is Library.Modules.Programs.HostObject item ? item.Fields : ContentOf(value);
-            BytesLeft.Value -= ValueBytes + (value.String?.Length ?? (value.Ref as HeapObject)?.Size ?? 0);
+            BytesLeft.Value -= ValueBytes + (value.String?.Length ?? value.Object?.Size ?? 0);
             if (value.Ref is InstanceObject { Attributes: { } attributes }) BytesLeft.Value -= attributes.Size + KeyLengths(attributes);
             if (value.Ref is DecimalObject number) BytesLeft.Value -= CheckDigits(number).Size * (8L + number.Size / 64);
             if (value.Ref is DictObject dict) BytesLeft.Value -= KeyLengths(dict);
@@ -80,6 +80,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         if (type == typeof(object)) return ToObject(value, new Walk(0, new StrongBox<long>(MaxBytes)));
         if (value.Ref is Library.Modules.Programs.HostObject { Original: var own } && type.IsInstanceOfType(own)) return own;
         if (TryWriteDirectly(value, type) is { } fast) return fast;
+        if (value.Ref is DictObject dict && options.IsReadOnly && FlatRecord.Of(type, options)?.TryCreate(dict) is { } record) return record;
         try
         {
             if (value.IsNone && (!type.IsValueType || Nullable.GetUnderlyingType(type) is not null)) return null;
@@ -102,7 +103,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         _spare = null;
         WriteJson(json, value, new Walk(0, new StrongBox<long>(MaxBytes)));
         json.Flush();
-        object? result = JsonSerializer.Deserialize(buffer.WrittenSpan, type, _seededOptions ??= SeededComparer.AddTo(options));
+        object? result = JsonSerializer.Deserialize(buffer.WrittenSpan, type, Seeded);
         buffer.ResetWrittenCount();
         json.Reset();
         if (buffer.Capacity <= maxSpareBytes) _spare = (buffer, json);
@@ -115,7 +116,8 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         }
     }
 
-    private static object? TryWriteDirectly(Value value, Type type)
+    /// <returns>Null if the value needs a conversion.</returns>
+    public static object? TryWriteDirectly(Value value, Type type)
     {
         if (type == typeof(string)) return value.String;
         if (type == typeof(bool)) return value.IsBoolean ? value.Bits != 0 : null;

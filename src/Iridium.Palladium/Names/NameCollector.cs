@@ -347,7 +347,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
             if (_scope.UseOf(name) != NameUse.None)
                 errors.Add(parameter.Span, ErrorMessages.DuplicateParameter(parameter.Name));
             CheckAssignable(name, parameter.Span);
-            _scope.Use(name, NameUse.Parameter);
+            _scope.Use(name, NameUse.Parameter | (parameter.Kind == ParameterKind.Star ? NameUse.Star : parameter.Kind == ParameterKind.DoubleStar ? NameUse.DoubleStar : 0));
             table.Bindings.Add(new FoundBinding(parameter.Name, _scope, parameter));
             if (parameter.Kind is ParameterKind.PositionalOnly or ParameterKind.Positional or ParameterKind.Star)
                 _scope.FirstParameter ??= parameter.Name;

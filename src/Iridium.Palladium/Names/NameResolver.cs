@@ -33,6 +33,7 @@ internal static class NameResolver
             {
                 variable = FindAround(scope, name);
                 if (variable is null) errors.Add(scope.Nonlocals[name], ErrorMessages.NoNonlocal(name));
+                else variable.IsDeclaredNonlocal = true;
             }
             else if (scope.HasVariables && scope.Variables.TryGetValue(name, out Variable? own)) variable = own;
             else if ((use & (NameUse.Global | NameUse.Bound)) == 0) variable = FindAround(scope, name);

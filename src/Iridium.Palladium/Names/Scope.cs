@@ -45,6 +45,12 @@ internal enum NameUse
 
     /// <summary>The name is assigned, or extended by, something that is visibly a string.</summary>
     HoldsString = 512,
+
+    /// <summary>The parameter <c>*name</c>.</summary>
+    Star = 1024,
+
+    /// <summary>The parameter <c>**name</c>.</summary>
+    DoubleStar = 2048,
 }
 
 /// <summary>A lexical scope.</summary>

@@ -11,4 +11,7 @@ internal sealed class Variable(string name, Scope owner)
 
     /// <summary>Whether another frame captures the variable, so that it is stored in a shared cell.</summary>
     public bool IsCell { get; set; }
+
+    /// <summary>Whether a nested function can assign the variable.</summary>
+    public bool IsDeclaredNonlocal { get; set; }
 }

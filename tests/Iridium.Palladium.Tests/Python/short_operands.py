@@ -134,3 +134,16 @@ counts = collections.Counter(a=1, b=2)
 counts += {"a": -1, "c": 1}
 counts -= collections.Counter("b")
 print(counts, counts["none"], list(itertools.zip_longest("abc", "d")), list(itertools.zip_longest("a", "def", fillvalue=0)))
+
+
+class Key(str):
+    def __hash__(self):
+        return 1
+
+
+table = dict(zip("abc", (1, 2, 3)))
+pairs = zip(["a", Key("b"), "a"], [1, 2, 3])
+print(dict(pairs), list(pairs), dict(zip(("a", "b"), [1])), sorted(set(table) | {"d"}), sorted(table.keys() - {"a"}), len({Key("a")} | {Key("a"), "a"}))
+members = {"z", Key("a")}
+members.update(table, table.keys(), members)
+print(sorted(members), members.isdisjoint({Key("a")}), members >= {"z"})

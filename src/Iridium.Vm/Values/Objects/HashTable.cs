@@ -84,6 +84,10 @@ internal abstract partial class HashTable : HeapObject
         return TryFind(meter, key, Fold(hash), out index);
     }
 
+    /// <summary>Like <see cref="TryFind(Meter, Value, out int)"/>, for a key of another table, whose hash is known.</summary>
+    internal bool TryFindFrom(Meter meter, HashTable other, int place, out int index) =>
+        other._seed == _seed ? TryFind(meter, other._entries[place].Key, other._entries[place].Hash, out index) : TryFind(meter, other.KeyAt(place), out index);
+
     public bool Contains(string key) => Find(key) >= 0;
 
     /// <summary>Returns the index of a string key, or -1.</summary>

@@ -71,3 +71,26 @@ for value in ("a", "c", 1, 1.0, True, None, (), {1}, []):
     attempt(lambda: (value in {"a", "b", 1}, value not in {"a", 2}, value in ["a", value]))
 print(2 ** 32 - 1, -2 ** 2, (1 << 64) * -3, 2 ** -1, 0 ** 0, 60 * 60 | 1, [-x for x in [1, *range(2)]])
 attempt(lambda: 1 << -1)
+
+# Forwarded parameters
+
+
+def receive(*args, **named):
+    named["seen"] = True
+    return args, named
+
+
+def forward(*args, **named):
+    return receive(*args, **named), receive(0, *args, **named), receive(**named), (lambda: receive(*args))(), named
+
+
+def rebind(*args, **named):
+    def change():
+        nonlocal args
+        args = iter("ab")
+    change()
+    named = type("Keys", (), {"keys": lambda self: "k", "__getitem__": lambda self, key: 1})()
+    return receive(*args, **named)
+
+
+print(forward(), forward(1, a=2), rebind(1, a=2))

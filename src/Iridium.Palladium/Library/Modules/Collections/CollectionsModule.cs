@@ -68,7 +68,10 @@ internal static class CollectionsModule
         call.Work(items.Length);
         for (int index = 0; index < items.Length; index++)
         {
-            if (!counts.TryFind(call.Meter, items[index], out int place)) return new TupleObject(call.Meter.Copy(items[index..]));
+            Value item = items[index];
+            int place = counts.FindFast(ref item);
+            if (place < -1 && !counts.TryFind(call.Meter, item, out place))
+                return new TupleObject(call.Meter.Copy(items[index..]));
             if (place < 0) counts.TrySet(call.Meter, items[index], 1);
             else if (counts.ItemAt(place) is { IsInteger: true } count && count.Bits < long.MaxValue)
                 counts.ItemAt(place) = count.Bits + 1;

@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
+using Iridium.Palladium.Library.Modules.Decimals;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Json;
@@ -6,31 +8,32 @@ namespace Iridium.Palladium.Library.Modules.Json;
 /// <summary>Strings and numbers.</summary>
 internal sealed partial class JsonReader
 {
-    /// <summary>
-    /// The powers of ten that are exact as floats. Dividing by one rounds once, as parsing the digits does.
-    /// </summary>
-    private static readonly double[] Powers = [.. Enumerable.Range(0, 23).Select(power =>
-        double.Parse("1e" + power.ToString(CultureInfo.InvariantCulture), CultureInfo.InvariantCulture))];
-
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private string ReadString(Meter meter, bool isKey = false)
     {
         string text = _text!;
         int start = _position + 1;
-        int length = text.AsSpan(start).IndexOfAny(EndsOfPlainText);
+        ReadOnlySpan<char> rest = text.AsSpan(start);
+        // Most strings end before a vectorized search has started.
+        int length = 0;
+        while (length < rest.Length && length < 24 && rest[length] is >= ' ' and not ('"' or '\\')) length++;
+        if (length == 24 || length == rest.Length) length = rest.IndexOfAny(EndsOfPlainText);
         if (length < 0) throw Error(meter, "Unterminated string starting at", _position);
         if (text[start + length] != '"') return ReadEscapedString(meter, start, length);
         _position = start + length + 1;
         ReadOnlySpan<char> found = text.AsSpan(start, length);
         // Short keys repeat often, so share one string object for each.
         if (!isKey || length is 0 or > 24) return Make(meter, found);
-        ref string? seen = ref _keysSeen[(found[0] * 31 + found[^1] * 7 + length) & 255];
+        _keysSeen ??= new string?[text.Length < 4096 ? 32 : 256];
+        ref string? seen = ref _keysSeen[(found[0] * 31 + found[^1] * 7 + length) & (_keysSeen.Length - 1)];
         return seen is not null && found.SequenceEqual(seen) ? seen : seen = Make(meter, found);
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static string Make(Meter meter, ReadOnlySpan<char> text)
     {
         meter.Take(32 + 2L * text.Length);
-        return text.ToString();
+        return new string(text);
     }
 
     private string ReadEscapedString(Meter meter, int start, int plain)
@@ -147,7 +150,7 @@ internal sealed partial class JsonReader
         long digits = 0;
         foreach (char digit in text)
             if (char.IsAsciiDigit(digit)) digits = digits * 10 + digit - '0';
-        double number = digits / Powers[text.Length - point - 1];
+        double number = (double)digits / SmallDecimals.Powers[text.Length - point - 1];
         return text[0] == '-' ? -number : number;
     }
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Json;
@@ -29,7 +30,8 @@ internal sealed partial class JsonReader : LibraryObject
     private static readonly SearchValues<char> EndsOfPlainText = SearchValues.Create(
         [.. Enumerable.Range(0, 32).Select(code => (char)code), '"', '\\']);
 
-    private readonly string?[] _keysSeen = new string?[256];
+    /// <summary>Keys that were read lately, by a hash. A short document has a small table, which takes less time to allocate.</summary>
+    private string?[]? _keysSeen;
     private string? _text;
     private int _position;
     private int _hooks;
@@ -38,7 +40,7 @@ internal sealed partial class JsonReader : LibraryObject
     private int _depth;
 
     /// <summary>The open lists and dicts, each with the key of the member being read.</summary>
-    private Value[]? _open = new Value[16];
+    private Value[]? _open = new Value[8];
 
     private Value _value;
     private bool _hasValue;
@@ -74,6 +76,7 @@ internal sealed partial class JsonReader : LibraryObject
     public override long Bytes => 2300 + 16 * _open!.Length;
 
     /// <summary>Accepts the result of a hook.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void AcceptHookResult(Value value)
     {
         _value = value;
@@ -98,6 +101,8 @@ internal sealed partial class JsonReader : LibraryObject
     /// <param name="hook">The hook to call with <see cref="Value"/>, if any.</param>
     /// <returns>False if reading only paused. True if the value is complete or a hook must be called.</returns>
     /// <exception cref="ProgramError">The document is invalid.</exception>
+    /// <remarks>Optimized from the first call, because a host passes thousands of documents before .NET would optimize it.</remarks>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public bool Step(Meter meter, out JsonHooks hook)
     {
         hook = JsonHooks.None;
@@ -134,11 +139,12 @@ internal sealed partial class JsonReader : LibraryObject
 
     private char Next => _position < _text!.Length ? _text[_position] : '\0';
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void SkipBlank()
     {
         string text = _text!;
         int position = _position;
-        while (position < text.Length && text[position] is ' ' or '\n' or '\r' or '\t') position++;
+        while (position < text.Length && text[position] is <= ' ' and (' ' or '\n' or '\r' or '\t')) position++;
         _position = position;
     }
 
@@ -150,6 +156,7 @@ internal sealed partial class JsonReader : LibraryObject
     }
 
     /// <summary>Reads a value, or the beginning of an array or object.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private JsonHooks ReadValue(Meter meter)
     {
         switch (Next)
@@ -193,8 +200,7 @@ internal sealed partial class JsonReader : LibraryObject
             throw new ProgramError(ErrorKind.RecursionError,
                 $"maximum recursion depth exceeded while decoding a JSON {what} from a unicode string");
         }
-        if (2 * _depth == _open!.Length)
-        meter.Grow(ref _open, 2 * _open.Length);
+        if (2 * _depth == _open!.Length) meter.Grow(ref _open, 2 * _open.Length);
         _open[2 * _depth] = container;
         _open[2 * _depth++ + 1] = default;
     }
@@ -216,6 +222,7 @@ internal sealed partial class JsonReader : LibraryObject
     }
 
     /// <summary>Reads a member's name and its colon.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void ReadKey(Meter meter)
     {
         if (Next != '"') throw Error(meter, "Expecting property name enclosed in double quotes", _position);
@@ -226,10 +233,11 @@ internal sealed partial class JsonReader : LibraryObject
     }
 
     /// <summary>Adds the value to the enclosing array or object and reads the next delimiter.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private JsonHooks AddToOpen(Meter meter)
     {
         Value key = _open![2 * _depth - 1];
-        HeapObject container = (HeapObject)_open[2 * _depth - 2].Ref!;
+        object container = _open[2 * _depth - 2].Ref!;
         if (container is DictObject dict) dict.Set(meter, (string)key.Ref!, _value);
         else if (!key.IsBound) ((ListObject)container).Add(meter, _value);
         else
@@ -244,7 +252,7 @@ internal sealed partial class JsonReader : LibraryObject
             int comma = _position++;
             SkipBlank();
             if (Next == end)
-                throw Error(meter, $"Illegal trailing comma before end of {(key.IsBound ? "object" : "array")}", comma);
+                throw Error(meter, key.IsBound ? "Illegal trailing comma before end of object" : "Illegal trailing comma before end of array", comma);
             if (key.IsBound) ReadKey(meter);
             return JsonHooks.None;
         }

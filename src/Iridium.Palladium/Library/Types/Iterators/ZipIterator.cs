@@ -53,6 +53,24 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
         _sources is [{ Ref: IteratorObject left }, { Ref: IteratorObject { HasPlainItem: true } right }] && left != right
         && left.TryTakePlain(ref first) && right.TryTakePlain(ref second);
 
+    /// <summary>Implements <c>dict(zip(names, values))</c> for lists or tuples of the same length, without making the pairs.</summary>
+    /// <returns>False if the caller has to take the pairs. Some of them might already be in the dict.</returns>
+    public bool TryFill(Meter meter, DictObject dict)
+    {
+        if (_sources is not [{ Ref: IteratorObject left }, { Ref: IteratorObject right }] || left == right) return false;
+        ReadOnlySpan<Value> keys = Untouched(left), items = Untouched(right);
+        if (keys.IsEmpty || keys.Length != items.Length) return false;
+        meter.Work(keys.Length);
+        dict.Reserve(meter, Math.Min(keys.Length, TableKeys.MaxReserved));
+        for (int index = 0; index < keys.Length; index++)
+            if (!dict.TrySet(meter, keys[index], items[index])) return false;
+        left.Position = right.Position = keys.Length;
+        return true;
+
+        static ReadOnlySpan<Value> Untouched(IteratorObject iterator) => iterator is not { Position: 0, Kind: IteratorKind.List or IteratorKind.Tuple } ? []
+            : iterator.Source.Ref is ListObject list ? list.Items : iterator.Source.Ref is TupleObject tuple ? tuple.Items : [];
+    }
+
     /// <summary>Checks that the other sources are also exhausted.</summary>
     private Value CheckLengths(ref NativeCall call, int ended)
     {

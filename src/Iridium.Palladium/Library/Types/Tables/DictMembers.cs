@@ -87,6 +87,7 @@ internal static class DictMembers
             }
             return result;
         }
+        if (source.Ref is ZipIterator zip && zip.TryFill(call.Meter, dict)) return result;
         if (source.Ref is HeapObject && call.Machine.FindMember(source, "keys").IsBound
             || !Iterables.TryTake(ref call, source, out ReadOnlySpan<Value> pairs))
             return call.Machine.Outcome == NativeOutcome.Nothing
@@ -214,6 +215,7 @@ internal static class DictMembers
             return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("dict_from_keys", type, call[1], call[2]) : default;
         var dict = new DictObject(call.Meter, type);
         call.Work(keys.Length);
+        dict.Reserve(call.Meter, Math.Min(keys.Length, TableKeys.MaxReserved));
         foreach (Value key in keys)
             if (!dict.TrySet(call.Meter, key, call[2])) return call.Defer("dict_from_keys", type, call[1], call[2]);
         return dict;

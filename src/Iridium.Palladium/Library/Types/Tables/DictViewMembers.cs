@@ -106,6 +106,11 @@ internal static class DictViewMembers
             set = known;
             return true;
         }
+        if (TableKeys.TableOf(source) is { } table)
+        {
+            set = TableKeys.Copy(call.Meter, table);
+            return true;
+        }
         set = new SetObject(call.Meter);
         if (Iterables.TryGet(ref call, source, out ReadOnlySpan<Value> keys) && TableKeys.TryAddAll(call.Meter, set, keys)) return true;
         if (call.Machine.Outcome == NativeOutcome.Nothing) call.Defer("with_sets", call.Function!.Name, call[0], call[1]);

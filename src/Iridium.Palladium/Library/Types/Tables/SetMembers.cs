@@ -73,9 +73,9 @@ internal static class SetMembers
         {
             bool adds = combination == Combination.Union;
             table.Add($"__i{symbol}__", "self, value, /", (ref call) => IsSet(call[1])
-                ? Change(ref call, Self(ref call), new TupleObject([call[1]]), adds, call[0]) : SingletonObject.NotImplemented);
+                ? Change(ref call, Self(ref call), [call[1]], adds, call[0]) : SingletonObject.NotImplemented);
             table.Add(change, "self, /, *others", (ref call) =>
-                Change(ref call, Self(ref call), call.Object<TupleObject>(1), adds, Value.None));
+                Change(ref call, Self(ref call), call.Object<TupleObject>(1).Items, adds, Value.None));
             return;
         }
         table.Add($"__i{symbol}__", "self, value, /", (ref call) => IsSet(call[1])
@@ -93,7 +93,7 @@ internal static class SetMembers
     {
         ClassObject type = call.Object<ClassObject>(0);
         var set = new SetObject(call.Meter, isFrozen: false, type);
-        return type.IsBuiltIn && call.Has(1) ? Change(ref call, set, new TupleObject([call[1]]), adds: true, set) : set;
+        return type.IsBuiltIn && call.Has(1) ? Change(ref call, set, [call[1]], adds: true, set) : set;
     }
 
     private static Value NewFrozen(ref NativeCall call)
@@ -101,37 +101,45 @@ internal static class SetMembers
         ClassObject type = call.Object<ClassObject>(0);
         if (call.Has(1) && type.IsBuiltIn && call[1].Ref is SetObject { IsFrozen: true, Class.IsBuiltIn: true }) return call[1];
         var set = new SetObject(call.Meter, isFrozen: true, type);
-        return call.Has(1) ? Change(ref call, set, new TupleObject([call[1]]), adds: true, set) : set;
+        return call.Has(1) ? Change(ref call, set, [call[1]], adds: true, set) : set;
     }
 
     private static Value Initialize(ref NativeCall call)
     {
         Self(ref call).Clear();
         return call.Has(1)
-            ? Change(ref call, Self(ref call), new TupleObject([call[1]]), adds: true, Value.None) : Value.None;
+            ? Change(ref call, Self(ref call), [call[1]], adds: true, Value.None) : Value.None;
     }
 
     /// <summary>Adds or removes all items of several iterables.</summary>
-    private static Value Change(ref NativeCall call, SetObject set, TupleObject sources, bool adds, Value result)
+    private static Value Change(ref NativeCall call, SetObject set, scoped ReadOnlySpan<Value> sources, bool adds, Value result)
     {
-        foreach (Value source in sources.Items)
+        foreach (Value source in sources)
         {
             call.Work(1);
-            if (adds && set.Count == 0 && source.Ref is SetObject { Class.IsBuiltIn: true } other)
-            {
-                call.Work(other.Count);
-                other.ChargeForDeletedEntries(call.Meter);
-                for (int index = 0; index < other.End; index++)
-                    if (other.IsAt(index)) set.AddFrom(call.Meter, other, index);
-                continue;
-            }
-            if (!Iterables.TryGet(ref call, source, out ReadOnlySpan<Value> keys))
-                return call.Machine.Outcome == NativeOutcome.Nothing
-                    ? call.Defer("set_change", set, sources, adds, result) : default;
-            if (adds ? !TableKeys.TryAddAll(call.Meter, set, keys) : !TableKeys.TryRemoveAll(call.Meter, set, keys))
-                return call.Defer("set_change", set, sources, adds, result);
+            if (TryChange(ref call, set, source, adds)) continue;
+            return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("set_change", set, new TupleObject(call.Meter.Copy(sources)), adds, result) : default;
         }
         return result;
+    }
+
+    private static bool TryChange(ref NativeCall call, SetObject set, Value source, bool adds)
+    {
+        if (adds && TableKeys.TableOf(source) is { } other) return TryAddAll(call.Meter, set, other);
+        return Iterables.TryGet(ref call, source, out ReadOnlySpan<Value> keys)
+            && (adds ? TableKeys.TryAddAll(call.Meter, set, keys) : TableKeys.TryRemoveAll(call.Meter, set, keys));
+    }
+
+    private static bool TryAddAll(Meter meter, SetObject set, HashTable other)
+    {
+        if (set.TryCopyFrom(meter, other)) return true;
+        if (set.Count > 0) return TryKeep(meter, set, other, set, isIn: false);
+        meter.Work(other.Count);
+        other.ChargeForDeletedEntries(meter);
+        set.Reserve(meter, other.Count);
+        for (int index = other.Start; index < other.End; index++)
+            if (other.IsAt(index)) set.AddFrom(meter, other, index);
+        return true;
     }
 
     /// <summary>A set used as a lookup key is treated as a frozenset.</summary>
@@ -188,15 +196,15 @@ internal static class SetMembers
             other = new SetObject(call.Meter);
             if (!TableKeys.TryAddAll(call.Meter, other, keys)) return call.Defer(request, set, call[1]);
         }
-        bool walksOther = request == "set_is_superset" || request == "set_is_disjoint" && other.Count < set.Count;
+        bool wantsNone = request == "set_is_disjoint", walksOther = wantsNone ? other.Count < set.Count : request == "set_is_superset";
         (SetObject part, SetObject whole) = walksOther ? (other, set) : (set, other);
         part.ChargeForDeletedEntries(call.Meter);
         for (int index = 0; index < part.End; index++)
         {
             if (!part.IsAt(index)) continue;
             call.Work(1);
-            if (!whole.TryFind(call.Meter, part.KeyAt(index), out int found)) return call.Defer(request, set, call[1]);
-            if (found >= 0 == (request == "set_is_disjoint")) return false;
+            if (!whole.TryFindFrom(call.Meter, part, index, out int found)) return call.Defer(request, set, call[1]);
+            if (found >= 0 == wantsNone) return false;
         }
         return true;
     }
@@ -238,8 +246,16 @@ internal static class SetMembers
         // An intersection takes as long as its smaller set, as in CPython.
         if (combination == Combination.Intersection && other.Count < left.Count / 16)
             return TryIntersectWithSmall(call.Meter, left, other) ?? call.Defer(method, left, right);
-        SetObject result = combination == Combination.Union
-            ? TableKeys.Copy(call.Meter, left, left.IsFrozen) : new SetObject(call.Meter, left.IsFrozen);
+        var result = new SetObject(call.Meter, left.IsFrozen);
+        // Room for the largest result saves growing a small one step by step, but would waste memory for a large one.
+        int most = combination switch
+        {
+            Combination.Intersection => Math.Min(left.Count, other.Count),
+            Combination.Difference => left.Count,
+            _ => left.Count + other.Count,
+        };
+        result.Reserve(call.Meter, combination == Combination.Union ? Math.Min(most, left.Count + TableKeys.MaxReserved) : Math.Min(most, 8));
+        if (combination == Combination.Union) TryAddAll(call.Meter, result, left);
         if (combination != Combination.Union && !TryKeep(call.Meter, result, left, other, combination == Combination.Intersection))
             return call.Defer(method, left, right);
         bool addsOthers = combination is Combination.Union or Combination.SymmetricDifference;
@@ -255,7 +271,7 @@ internal static class SetMembers
         for (int index = small.Start; index < small.End; index++)
         {
             if (!small.IsAt(index)) continue;
-            if (!large.TryFind(meter, small.KeyAt(index), out int found)) return null;
+            if (!large.TryFindFrom(meter, small, index, out int found)) return null;
             if (found >= 0) common.Add((found, index));
         }
         common.Items.Sort();
@@ -282,14 +298,14 @@ internal static class SetMembers
     }
 
     /// <summary>Adds the keys of one set that are, or are not, in another.</summary>
-    private static bool TryKeep(Meter meter, SetObject result, SetObject from, SetObject other, bool isIn)
+    private static bool TryKeep(Meter meter, SetObject result, HashTable from, HashTable other, bool isIn)
     {
         meter.Work(from.Count);
         from.ChargeForDeletedEntries(meter);
         for (int index = 0; index < from.End; index++)
         {
             if (!from.IsAt(index)) continue;
-            if (!other.TryFind(meter, from.KeyAt(index), out int found)) return false;
+            if (!other.TryFindFrom(meter, from, index, out int found)) return false;
             // Of 1 and True an intersection has the one from the smaller set, as in CPython.
             if (isIn && found >= 0 && other.Count <= from.Count) result.AddFrom(meter, other, found);
             else if (found >= 0 == isIn) result.AddFrom(meter, from, index);

@@ -8,6 +8,10 @@ internal static class TableKeys
     /// <summary>The most entries to reserve for keys that might all be equal.</summary>
     public const int MaxReserved = 32;
 
+    /// <summary>Returns the table behind a built-in set, dict or view of keys; otherwise null.</summary>
+    public static HashTable? TableOf(Value keys) =>
+        keys.Ref is DictViewObject view ? view.Class == DictViewObject.Keys ? view.Dict : null : keys.Table is { Class.IsBuiltIn: true } table ? table : null;
+
     /// <summary>Adds all keys.</summary>
     /// <returns>False if user code is needed. Some keys might already have been added.</returns>
     public static bool TryAddAll(Meter meter, SetObject set, ReadOnlySpan<Value> keys)
@@ -38,6 +42,7 @@ internal static class TableKeys
         if (copy.TryCopyFrom(meter, table)) return copy;
         meter.Work(table.Count);
         table.ChargeForDeletedEntries(meter);
+        copy.Reserve(meter, table.Count);
         for (int index = 0; index < table.End; index++)
             if (table.IsAt(index)) copy.AddFrom(meter, table, index);
         return copy;
