@@ -14,7 +14,7 @@ public static class Program
     {
         // Warm up the compiler on another core while the command line is parsed.
         if (Array.Exists(words, word => word.EndsWith(".py", StringComparison.Ordinal)))
-            new Thread(Palladium.Code.ProgramCompiler.WarmUp) { IsBackground = true }.Start();
+            Palladium.Code.ProgramCompiler.WarmUp();
         StandardStreams.Open();
         // Many .NET APIs fail if the current directory has been deleted.
         if (!Directory.Exists(".")) Environment.CurrentDirectory = Path.GetTempPath();

@@ -15,6 +15,7 @@ internal sealed class ProgramCompiler
     public const string MainModule = "__main__";
 
     private static readonly Lazy<ImageBuilder> Prelude = new(MakePrelude);
+    private static bool _isWarmingUp;
 
     private readonly Func<string, PythonModule?> _find;
     private readonly Dictionary<string, SourceModule?> _modules = [];
@@ -49,6 +50,7 @@ internal sealed class ProgramCompiler
         SourceText source, Func<string, PythonModule?> find, ProgramShape? shape = null, string[]? tests = null,
         bool allowsPrograms = true)
     {
+        WarmUp();
         var compiler = new ProgramCompiler(find) { _tests = tests ?? [], _budget = source.Budget ?? new CompileBudget(CancellationToken.None) };
         SourceModule main = SourceModule.Read(MainModule, source, isOfLibrary: tests is not null, shape: shape);
         compiler._found.Add(main);
@@ -85,8 +87,17 @@ internal sealed class ProgramCompiler
         return new Compilation(errors.IsEmpty ? image : null, errors, warnings);
     }
 
-    /// <summary>Compiles the prelude ahead of time, so that the first program does not wait for it.</summary>
-    public static void WarmUp() => BeginImage().ToBytes();
+    /// <summary>Starts to build the library and the prelude on another core, once per process, so that the first program waits less.</summary>
+    public static void WarmUp()
+    {
+        if (Interlocked.Exchange(ref _isWarmingUp, true)) return;
+        // A failure is reported to the thread that needs the result.
+        Task.Factory.StartNew(static () =>
+        {
+            GC.KeepAlive(StandardLibrary.Instance);
+            BeginImage().ToBytes();
+        }, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    }
 
     /// <summary>Starts an image that contains the prelude and no modules yet.</summary>
     public static ImageBuilder BeginImage() => new(Prelude.Value);
