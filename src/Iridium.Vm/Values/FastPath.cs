@@ -4,5 +4,5 @@ namespace Iridium.Vm.Values;
 internal enum FastPath : byte
 {
     None, Append, Length, IsInstance, DictGet, SetAdd, NewException, NewString, Absolute, Minimum, Maximum,
-    ListPop, NewInteger, NewRange, NewSuper, TypeOf,
+    ListPop, NewInteger, NewRange, NewSuper, TypeOf, Next,
 }

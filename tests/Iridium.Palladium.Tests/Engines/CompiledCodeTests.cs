@@ -22,13 +22,28 @@ public sealed class CompiledCodeTests
 
     [Theory]
     [MemberData(nameof(Language))]
-    public void Compiled_code_agrees_with_the_interpreter(string file)
+    public void Compiled_code_agrees_with_the_interpreter(string file) => AssertAgreement(file, Vm.Isa.Limits.Default, isEager: false);
+
+    /// <summary>The small limit has the memory recounted in the middle of instructions, while registers are on the thread's stack.</summary>
+    [Theory]
+    [InlineData(false, 400_000)]
+    [InlineData(true, 400_000)]
+    [InlineData(true, 64 << 20)]
+    public void Both_engines_agree_when_operands_change_and_calls_end_unusually(bool isEager, int heapBytes) => Assert.Equal(
+        File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Engines", "transitions.out")).ReplaceLineEndings("\n"),
+        AssertAgreement(Path.Combine("Engines", "transitions.py"), Vm.Isa.Limits.Default with { HeapBytes = heapBytes }, isEager));
+
+    /// <param name="isEager">Whether the script's functions are compiled before they run, and so for all kinds of operands.</param>
+    /// <returns>What the program has printed.</returns>
+    private static string AssertAgreement(string file, Vm.Isa.Limits limits, bool isEager)
     {
         PythonScript script = PythonScript.Compile(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, file)));
-        if (script.Errors.Length > 0) return;
+        var output = new System.Text.StringBuilder();
+        if (script.Errors.Length > 0) return "";
         // Each engine has its own image, because compiled functions are shared by all machines that run one.
-        (VerifiedImage plain, VerifiedImage hot) = (Verify(script), Verify(script));
-        (Machine interpreted, Machine compiled) = (new Machine(plain), new Machine(hot));
+        (VerifiedImage plain, VerifiedImage hot) = (Verify(script, limits), Verify(script, limits));
+        foreach (FunctionBody body in hot.Values!.Functions.Where(body => isEager && body.Code.Module == 0)) body.Compile();
+        (Machine interpreted, Machine compiled) = (new Machine(plain, limits), new Machine(hot, limits));
         var engine = new JitEngine(hotFuel: 1);
         var random = new Random(1);
         for (int slice = 0; slice < MaxSlices; slice++)
@@ -39,19 +54,21 @@ public sealed class CompiledCodeTests
             RunResult other = engine.Run(compiled, fuel, effects);
             Assert.True(result == other, $"{result}\n{other}\n{compiled.Values!.Uncaught}\n{compiled.Values.NativeFault}");
             Assert.Equal(expected, effects);
+            output.AppendJoin("", effects.OfType<VmEffect.Print>().Select(print => print.Text));
             if (slice % 7 == 0 || result.Ended)
             {
                 byte[] snapshot = Snapshot.Take(interpreted);
                 Assert.Equal(snapshot, Snapshot.Take(compiled));
                 // One engine resumes a loop that the other has paused.
-                if (slice % 3 == 0) (interpreted, compiled) = (Restore(Snapshot.Take(compiled), plain), Restore(snapshot, hot));
+                if (slice % 3 == 0) (interpreted, compiled) = (Restore(Snapshot.Take(compiled), plain, limits), Restore(snapshot, hot, limits));
             }
-            if (result.Ended) return;
+            if (result.Ended) break;
             if (result.Stop != Stop.Waiting) continue;
             HostReply reply = ReplyTo(interpreted, slice);
             interpreted.Reply(reply);
             compiled.Reply(reply);
         }
+        return output.ToString();
     }
 
     /// <summary>A durable program is replayed up to a fuel count, on either engine and from any snapshot.</summary>
@@ -135,6 +152,16 @@ public sealed class CompiledCodeTests
     }
 
     [Fact]
+    public void Code_that_meets_other_operands_is_compiled_again()
+    {
+        var machine = new Machine(Verify(PythonScript.Compile("def twice(x): return x + x\nfor x in 1, 0.5:\n    for _ in range(50_000): twice(x)")));
+        FunctionBody twice = machine.Values!.Program.Functions.Single(body => body.Code.Name == "twice");
+        var versions = new HashSet<CompiledBody?>();
+        for (var engine = new JitEngine(hotFuel: 1); !engine.Run(machine, 500, []).Ended;) versions.Add(twice.Compiled);
+        Assert.Equal(2, versions.OfType<CompiledBody>().Count());
+    }
+
+    [Fact]
     public void A_presized_dict_does_not_outgrow_one_that_began_empty()
     {
         var meter = Meter.Unlimited();
@@ -187,13 +214,13 @@ public sealed class CompiledCodeTests
         _ => new HostReply.End(),
     };
 
-    private static Machine Restore(byte[] snapshot, VerifiedImage image)
+    private static Machine Restore(byte[] snapshot, VerifiedImage image, Vm.Isa.Limits? limits = null)
     {
-        RestoreResult restored = Snapshot.Restore(snapshot, image);
+        RestoreResult restored = Snapshot.Restore(snapshot, image, limits);
         Assert.True(restored.Succeeded, restored.ToText());
         return restored.Machine;
     }
 
-    private static VerifiedImage Verify(PythonScript script) =>
-        Verifier.Verify(script.Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!;
+    private static VerifiedImage Verify(PythonScript script, Vm.Isa.Limits? limits = null) =>
+        Verifier.Verify(script.Image!, limits ?? Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!;
 }

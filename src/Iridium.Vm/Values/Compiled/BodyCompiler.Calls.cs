@@ -3,7 +3,7 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
 
-/// <remarks>Calls, returns and generators.</remarks>
+/// <remarks>Calls and returns.</remarks>
 internal sealed unsafe partial class BodyCompiler
 {
     private void JumpUnlessDirect(Label label)
@@ -25,7 +25,7 @@ internal sealed unsafe partial class BodyCompiler
             Load(Argument.Entry);
             Load(DirectCall.SignatureMask);
             Emit(OpCodes.And);
-            Load(DirectCall.Of(_body.Positional, 0, needsBinding: false));
+            Load(DirectCall.Of(ReturnKind.Store, _body.Positional, 0));
             Emit(OpCodes.Bne_Un, bind);
             Load(Argument.Arguments);
             Store(_place);
@@ -52,38 +52,24 @@ internal sealed unsafe partial class BodyCompiler
         }
         LoadFrameSize();
         Load(Argument.Call);
-        Load(_body.Start);
         CallMachine(nameof(ValueMachine.PushDirect));
         Store(_depth);
-        Arrive(0);
-
-        void LoadFrameSize()
-        {
-            Load(Argument.Machine);
-            Pointer(0);
-            Load(Argument.Entry);
-            Load(_body.Registers);
-        }
+        Begin(0);
     }
 
-    /// <summary>Begins the direct resumption of a generator.</summary>
-    private void WriteResumeProlog(Label decline)
+    private void LoadFrameSize()
     {
         Load(Argument.Machine);
         Pointer(0);
-        foreach (Argument argument in (ReadOnlySpan<Argument>)[Argument.Callee, Argument.Call, Argument.Entry]) Load(argument);
-        CallMachine(nameof(ValueMachine.ResumeDirect));
-        Store(_at);
-        Load(_at);
-        Load(0);
-        Emit(OpCodes.Blt, decline);
-        Load(Argument.Machine, Field<ValueMachine>(nameof(ValueMachine.Depth)));
-        Store(_depth);
-        Load(Argument.Machine, Budget);
-        Load(Argument.Machine, Field<ValueMachine>(nameof(ValueMachine.Next)));
-        Emit(OpCodes.Conv_U8);
-        Emit(OpCodes.Ble, _suspend);
-        Go(_dispatch);
+        Load(Argument.Entry);
+        Load(_body.Registers);
+    }
+
+    /// <summary>Begins to run a frame that has been pushed directly.</summary>
+    private void Begin(int index)
+    {
+        AddToBudget(() => Load((long)(_body.Start + index)));
+        Arrive(index);
     }
 
     /// <summary>The code that every RETURN jumps to, with its result in <see cref="_value"/>.</summary>
@@ -182,7 +168,7 @@ internal sealed unsafe partial class BodyCompiler
 
         void CallDirectly(bool needsBinding, bool storesResult)
         {
-            WriteDirectCall(index, first, DirectCall.Of(count, first / Op.Bytes, needsBinding));
+            WriteDirectCall(index, first, DirectCall.Of(storesResult ? ReturnKind.Store : ReturnKind.Construct, count, first / Op.Bytes, needsBinding));
             if (storesResult) SetFromValue(op->A);
             Arrive(index + 1);
         }
@@ -204,12 +190,19 @@ internal sealed unsafe partial class BodyCompiler
     private void WriteBuiltIn(int index, Op* op, int first, int count)
     {
         FastPath builtIn = _feedback[index].BuiltIn;
-        if (FastPaths.NameOf(builtIn, count) is not { } fastPath) return;
+        string? fastPath = FastPaths.NameOf(builtIn, count);
+        if (fastPath is null && (builtIn, count) != (FastPath.Next, 1)) return;
         Label otherwise = NewLabel();
         Load(_object, Field<NativeFunction>(nameof(NativeFunction.FastPath)));
         Load((int)builtIn);
         Emit(OpCodes.Bne_Un, otherwise);
-        if (builtIn == FastPath.Append)
+        if (fastPath is null)
+        {
+            WriteDirectResume(index, first, ReturnKind.Store, otherwise);
+            SetFromValue(op->A);
+            Arrive(index + 1);
+        }
+        else if (builtIn == FastPath.Append)
         {
             WriteAppend(first, first + Op.Bytes, otherwise);
             SetNumber(op->A, None, () => Load(0L));
@@ -225,6 +218,30 @@ internal sealed unsafe partial class BodyCompiler
         Go(Entry(index + 1));
         Mark(otherwise);
     }
+
+    /// <summary>Calls the special method of an instance for an operator, GETITEM or IN, if that is a compiled function. It falls through otherwise.</summary>
+    private void WriteSpecialMethod(int index, Op* op, Seen seen) => WriteCase(seen, Seen.Instance, otherwise =>
+    {
+        bool isSearch = op->Plain is Opcode.In or Opcode.Notin;
+        (int self, int other, int spare) = (isSearch ? op->C : op->B, isSearch ? op->B : op->C, _body.Registers * Op.Bytes);
+        Load(Argument.Machine);
+        Load(op);
+        LoadRef(self);
+        LoadValue(other);
+        CallMachine(nameof(ValueMachine.SpecialMethodOf));
+        Store(_object, otherwise);
+        LoadCodeOfFunction(otherwise);
+        Move(spare, self);
+        Move(spare + Op.Bytes, other);
+        WriteDirectCall(index, spare, DirectCall.Of(isSearch ? ReturnKind.Truth : op->Plain == Opcode.Getitem ? ReturnKind.Store : ReturnKind.Operator, 2, _body.Registers));
+        SetRegister(op->A, () => Load(_value, ValueRef), () =>
+        {
+            Load(_value, ValueBits);
+            Load(op->Plain == Opcode.Notin ? 1L : 0L);
+            Emit(OpCodes.Xor);
+        });
+        Arrive(index + 1);
+    });
 
     /// <summary>Loads the compiled code of the function in <see cref="_object"/> into <see cref="_other"/>.</summary>
     private void LoadCodeOfFunction(Label ifNone)
@@ -247,69 +264,5 @@ internal sealed unsafe partial class BodyCompiler
         Store(_value);
         Load(_value, ValueRef);
         Emit(OpCodes.Brfalse, _noResult);
-    }
-
-    private void WriteDirectResume(int index, ReturnKind kind, Label otherwise)
-    {
-        Require<GeneratorObject>(_body.Start[index].B, otherwise);
-        Load(_object, Field<GeneratorObject>(nameof(GeneratorObject.Body)));
-        Load(Field<FunctionBody>(nameof(FunctionBody.ResumeCode)));
-        Store(_other, otherwise);
-        WriteDirectCall(index, 0, DirectCall.Of(kind));
-    }
-
-    private void WriteYield(int index, Op* op)
-    {
-        (Label suspends, Label indirect) = (NewLabel(), NewLabel());
-        if (_body.MayYieldInPlace)
-        {
-            Load(Argument.Machine);
-            Address(0);
-            Load(op);
-            Load(Argument.Machine, Budget);
-            CallMachine(nameof(ValueMachine.TryYieldInPlace));
-            Store(_number, suspends);
-            AddToBudget(() =>
-            {
-                Load(_number);
-                Emit(OpCodes.Neg);
-                Emit(OpCodes.Conv_I8);
-            });
-            Go(Entry(index + 1));
-        }
-        Mark(suspends);
-        JumpUnlessDirect(indirect);
-        LoadValue(op->B);
-        Store(_value);
-        Load(_value, ValueRef);
-        Emit(OpCodes.Brfalse, indirect);
-        WriteDirectYield(op);
-        Mark(indirect);
-        Load(Argument.Machine);
-        Load(op);
-        CallMachine(nameof(ValueMachine.PerformYield));
-        Go(_continue);
-    }
-
-    /// <summary>If this generator was resumed directly, it resumes the inner one directly too, and passes its item on.</summary>
-    private void WriteDelegate(int index, Op* op, Seen seen)
-    {
-        WriteCase(_body.MakesGenerator ? seen : 0, Seen.Generator, otherwise =>
-        {
-            JumpUnlessDirect(otherwise);
-            RequireTag(op->A, None, otherwise);
-            WriteDirectResume(index, ReturnKind.Delegate, otherwise);
-            WriteDirectYield(op);
-        });
-        WritePerform(index);
-    }
-
-    private void WriteDirectYield(Op* op)
-    {
-        Load(Argument.Machine);
-        Load(op);
-        CallMachine(nameof(ValueMachine.SuspendDirect));
-        Load(_value);
-        Emit(OpCodes.Ret);
     }
 }

@@ -12,7 +12,7 @@ internal sealed unsafe partial class BodyCompiler
         switch (op->Plain)
         {
             case Opcode.Move:
-                SetRegister(op->A, () => LoadRef(op->B), () => LoadBits(op->B));
+                Move(op->A, op->B);
                 break;
             case Opcode.Const when op->B == (byte)Opcode.Const:
                 Locate(nameof(ValueMachine.Constants), op->D);
@@ -232,7 +232,7 @@ internal sealed unsafe partial class BodyCompiler
             CallFastPath(nameof(FastPaths.GetterOf));
             Store(_object, otherwise);
             LoadCodeOfFunction(otherwise);
-            WriteDirectCall(index, op->B, DirectCall.Of(1, _body.Registers, needsBinding: false));
+            WriteDirectCall(index, op->B, DirectCall.Of(ReturnKind.Store, 1, _body.Registers));
             SetFromValue(op->A);
             Arrive(index + 1);
         });
@@ -309,6 +309,7 @@ internal sealed unsafe partial class BodyCompiler
             SetResult(op->A, otherwise);
             Go(Entry(index + 1));
         });
+        WriteSpecialMethod(index, op, seen);
         WriteOtherwise(index, (seen & (Seen.Dict | Seen.Instance)) != 0 ? Seen.Other : seen);
     }
 
@@ -376,7 +377,7 @@ internal sealed unsafe partial class BodyCompiler
         WriteCase(seen, Seen.Range, otherwise => WriteNextOfRange(index, op, ended, otherwise));
         WriteCase(seen, Seen.Generator, otherwise =>
         {
-            WriteDirectResume(index, ReturnKind.Next, otherwise);
+            WriteDirectResume(index, op->B, ReturnKind.Next, otherwise);
             SetFromValue(op->A);
             Arrive(index + 1);
         });

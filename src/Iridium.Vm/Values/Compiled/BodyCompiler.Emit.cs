@@ -136,6 +136,8 @@ internal sealed unsafe partial class BodyCompiler
         Emit(OpCodes.Stind_Ref);
     }
 
+    private void Move(int to, int from) => SetRegister(to, () => LoadRef(from), () => LoadBits(from));
+
     private void SetNumber(int register, Type tag, Action loadBits) => SetRegister(register, () => Load(tag), loadBits, tag == Float ? OpCodes.Stind_R8 : null);
 
     private void SetObject(int register, Action load) => SetRegister(register, load, () => Load(0L));
@@ -155,12 +157,27 @@ internal sealed unsafe partial class BodyCompiler
         }
     }
 
-    /// <summary>Copies a register to <see cref="_place"/>.</summary>
-    private void CopyToPlace(int register)
+    /// <summary>Copies a register to an offset from <see cref="_place"/>, as <see cref="FastPaths.Copy"/> does.</summary>
+    private void CopyToPlace(int register, int offset = 0)
     {
-        Load(_place);
-        Address(register);
-        CallFastPath(nameof(FastPaths.Copy));
+        Label isSame = NewLabel();
+        Target(BitsOffset);
+        LoadBits(register);
+        Emit(OpCodes.Stind_I8);
+        Target(0);
+        Emit(OpCodes.Ldind_Ref);
+        LoadRef(register);
+        Emit(OpCodes.Beq, isSame);
+        Target(0);
+        LoadRef(register);
+        Emit(OpCodes.Stind_Ref);
+        Mark(isSame);
+
+        void Target(int part)
+        {
+            Load(_place);
+            AddOffset(offset + part);
+        }
     }
 
     /// <summary>Stores the result of a fast path in a register, and jumps if it is unbound.</summary>

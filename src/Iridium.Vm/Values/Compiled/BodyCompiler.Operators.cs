@@ -22,6 +22,13 @@ internal sealed unsafe partial class BodyCompiler
                 Go(Entry(index + 1));
             });
         }
+        if (op->Plain == Opcode.Pow && constant == 2) WriteCase(seen, Seen.Integers | Seen.Mixed, otherwise =>
+        {
+            Address(op->A);
+            Address(op->B);
+            Require(nameof(FastPaths.Square), otherwise);
+            Go(Entry(index + 1));
+        });
         // x - 0 is not x + 0 for -0.0.
         bool hasFloatCode = op->Plain is Opcode.Addv or Opcode.Subv or Opcode.Mulv or Opcode.Divv || op->Plain == Opcode.Addiv && constant != 0;
         Seen floats = Seen.Floats | Seen.Mixed | (op->Plain == Opcode.Divv ? Seen.Integers : 0);
@@ -43,7 +50,18 @@ internal sealed unsafe partial class BodyCompiler
             }));
             Go(Entry(index + 1));
         });
-        WriteOtherwise(index, op->Plain == Opcode.Pow || !hasFloatCode && (seen & floats) != 0 ? Seen.Other : seen);
+        WriteCase(op->Plain == Opcode.Addv ? seen : 0, Seen.Total, otherwise =>
+        {
+            Require<RunningTotal>(op->B, otherwise);
+            Load(_object);
+            LoadValue(op->C);
+            Call(typeof(RunningTotal), nameof(RunningTotal.TryAddInline));
+            Emit(OpCodes.Brfalse, otherwise);
+            Move(op->A, op->B);
+            Go(Entry(index + 1));
+        });
+        if (op->Plain != Opcode.Addiv) WriteSpecialMethod(index, op, seen);
+        WriteOtherwise(index, op->Plain == Opcode.Pow || seen.HasFlag(Seen.Total) || !hasFloatCode && (seen & floats) != 0 ? Seen.Other : seen);
     }
 
     /// <summary>Computes with <see cref="_x"/> and <see cref="_y"/>. A result that is not a 64-bit integer is left to the machine.</summary>
@@ -163,6 +181,7 @@ internal sealed unsafe partial class BodyCompiler
                 break;
             default: WriteComparison(index, op, seen, whenTrue, whenFalse); break;
         }
+        if (op->Plain is not (Opcode.Notv or Opcode.Is or Opcode.Isnot)) WriteSpecialMethod(index, op, seen);
         WriteOtherwise(index, op->Plain is Opcode.In or Opcode.Notin ? Seen.Other : seen);
         Op* next = op + 1;
         bool isFused = next->Plain is Opcode.Jumpf or Opcode.Jumpt && next->A == op->A;

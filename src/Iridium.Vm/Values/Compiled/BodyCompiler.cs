@@ -85,6 +85,8 @@ internal sealed unsafe partial class BodyCompiler
             SetInstruction(index);
             Write(index, _body.Start + index, _feedback[index].Seen);
         }
+        WriteReturn(exit);
+        WriteAdopt(adopt);
         for (int index = 0; index < _entries.Length; index++)
         {
             if (_entries[index] is not { } entry || index < _feedback.Length && _feedback[index].Seen != 0) continue;
@@ -92,8 +94,6 @@ internal sealed unsafe partial class BodyCompiler
             SetInstruction(index);
             Go(_fallback);
         }
-        WriteReturn(exit);
-        WriteAdopt(adopt);
         WriteSlowPaths(exit);
         Mark(decline);
         ReturnUnbound(DirectCall.Declined);
@@ -105,11 +105,24 @@ internal sealed unsafe partial class BodyCompiler
         Mark(adopt);
         Load(Argument.Machine);
         Pointer(0);
-        Load(_body.Registers);
         CallMachine(nameof(ValueMachine.Adopt));
+        Store(_place);
+        Load(Argument.Machine, Field<ValueMachine>(nameof(ValueMachine.Depth)));
         Store(_depth);
+        // Most frames are at their first instruction, where only variables are live.
+        Label resume = NewLabel();
+        for (int register = 0; register < _body.Variables * Op.Bytes; register += Op.Bytes) SetFromPlace(register, register);
         Load(Argument.Entry);
         Store(_at);
+        Load(_at);
+        Emit(OpCodes.Brtrue, resume);
+        Go(Entry(0));
+        Mark(resume);
+        Pointer(_body.Variables * Op.Bytes);
+        Load(_place);
+        AddOffset(_body.Variables * Op.Bytes);
+        Load(_body.Registers - _body.Variables);
+        Call(typeof(Locals), nameof(Locals.Load));
         Mark(_dispatch);
         Load(_at);
         _il.Emit(OpCodes.Switch, [.. _feedback.Select((one, index) => one.Seen == 0 ? _fallback : Entry(index))]);

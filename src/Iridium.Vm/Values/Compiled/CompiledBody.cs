@@ -24,19 +24,20 @@ internal static class DirectCall
     /// <summary>The bits of an entry that tell whether the arguments are the parameters, in order.</summary>
     public const int SignatureMask = int.MinValue | NeedsBinding | CountMask;
 
-    private const int CountMask = 0x1FF, DistanceShift = 9, NeedsBinding = 1 << 30;
+    private const int CountMask = 0x1FF, DistanceShift = 9, KindShift = 18, NeedsBinding = 1 << 30;
 
-    /// <param name="count">The number of arguments.</param>
+    /// <param name="kind">How the calling instruction uses the result.</param>
+    /// <param name="count">The number of arguments. A generator has none.</param>
     /// <param name="distance">The register of the caller at which the callee's frame begins.</param>
     /// <param name="needsBinding">Whether there are keyword arguments, or the callee is not a plain function.</param>
-    public static int Of(int count, int distance, bool needsBinding) => int.MinValue | count | distance << DistanceShift | (needsBinding ? NeedsBinding : 0);
-
-    /// <summary>The entry that resumes a generator.</summary>
-    public static int Of(ReturnKind kind) => int.MinValue | (int)kind;
+    public static int Of(ReturnKind kind, int count, int distance, bool needsBinding = false) =>
+        int.MinValue | count | distance << DistanceShift | (int)kind << KindShift | (needsBinding ? NeedsBinding : 0);
 
     public static int CountOf(int entry) => entry & CountMask;
 
     public static int DistanceOf(int entry) => entry >> DistanceShift & CountMask;
+
+    public static ReturnKind KindOf(int entry) => (ReturnKind)(entry >> KindShift);
 }
 
 /// <summary>A JIT-compiled function. It behaves like the interpreter, with the same fuel, frames and registers.</summary>

@@ -41,7 +41,10 @@ internal enum Seen
     Receiver = 1 << 20,
     NoReceiver = 1 << 21,
 
-    Everything = (1 << 22) - 1,
+    /// <summary>The left operand is the <see cref="RunningTotal"/> of a sum.</summary>
+    Total = 1 << 22,
+
+    Everything = (1 << 23) - 1,
 }
 
 /// <summary>The type feedback of one instruction. It is only a hint, so machines on several threads update it without a lock.</summary>
@@ -64,6 +67,7 @@ internal unsafe struct Feedback
             >= Opcode.Addv and <= Opcode.Xorv or >= Opcode.Eqv and <= Opcode.Ge => OfNumbers(machine.Register(op->B), machine.Register(op->C)),
             Opcode.Jumpf or Opcode.Jumpt or Opcode.Setitem => Of(machine.Register(op->A)),
             Opcode.Notv or Opcode.Is or Opcode.Isnot or Opcode.Getitem or Opcode.Neg => Of(machine.Register(op->B)),
+            Opcode.In or Opcode.Notin => OfSpecialMethods(machine.Register(op->C)),
             Opcode.Next or Opcode.Delegate => OfIterator(machine.Register(op->B)),
             Opcode.Getattr or Opcode.Method or Opcode.Special => OfMember(machine, op),
             Opcode.Callv => OfCall(machine, op),
@@ -74,7 +78,11 @@ internal unsafe struct Feedback
     private static Seen OfNumbers(Value left, Value right) =>
         left.IsInteger ? right.IsInteger ? Seen.Integers : right.IsFloat ? Seen.Mixed : Seen.Other
         : left.IsFloat ? right.IsFloat ? Seen.Floats : right.IsInteger ? Seen.Mixed : Seen.Other
-        : Seen.Other;
+        : left.Ref is RunningTotal ? Seen.Total : Seen.Other | OfSpecialMethods(left);
+
+    /// <summary>An instance of an enum or of a built-in type's subclass rarely has methods that compiled code can call directly.</summary>
+    private static Seen OfSpecialMethods(Value value) =>
+        value.Ref is InstanceObject { Payload.IsBound: false } item && !item.Class.Has(ClassTraits.HashByName) ? Seen.Instance : 0;
 
     private static Seen Of(Value value) => value.Ref switch
     {
@@ -112,12 +120,14 @@ internal unsafe struct Feedback
         return (op->C != 0 && machine.Register((ushort)(op->A + Op.Bytes)).IsBound ? Seen.Receiver : Seen.NoReceiver) | callee switch
         {
             FunctionObject { Body.MakesGenerator: true } => hasNames ? Seen.Other : Seen.Generator,
-            FunctionObject { Body.AllowsDirectCalls: true } => Seen.Function,
+            FunctionObject function when IsDirect(function) => Seen.Function,
             NativeFunction when !hasNames => Seen.Native,
-            BoundMethod { Function.Ref: FunctionObject { Body.AllowsDirectCalls: true } } => Seen.BoundMethod,
+            BoundMethod { Function.Ref: FunctionObject function } when IsDirect(function) => Seen.BoundMethod,
             ClassObject { IsBuiltIn: true } when !hasNames => Seen.BuiltInClass,
-            ClassObject { DirectInitializer.Body.AllowsDirectCalls: true } => Seen.Constructor,
+            ClassObject { DirectInitializer.Body: { AllowsDirectCalls: true, BindsFreely: true } } => Seen.Constructor,
             _ => Seen.Other,
         };
+
+        bool IsDirect(FunctionObject function) => function.Body.AllowsDirectCalls && (function.Body.BindsFreely || !hasNames && machine.ShortcutOf(function) is null);
     }
 }

@@ -8,8 +8,8 @@ namespace Iridium.Vm.Values;
 /// </summary>
 internal static unsafe class Locals
 {
-    /// <summary>Room behind the last register for the default arguments of a native function.</summary>
-    private const int Spare = 2;
+    /// <summary>Room behind the last register for the default arguments of a native function, or the arguments of a special method.</summary>
+    public const int Spare = 2;
 
     private static readonly (int Count, Type Type)[] Sizes =
     [

@@ -14,6 +14,10 @@ internal static unsafe partial class FastPaths
     /// <summary>Returns the Python function behind a cached property, or null.</summary>
     public static FunctionObject? GetterOf(InlineCache caches, Value target) => target.Object is { } item ? caches.For(item.Shape)?.Getter : null;
 
+    /// <summary>Whether <c>next</c> does nothing else but resume a generator.</summary>
+    [MethodImpl(Inlined)]
+    public static bool IsResumedByNext(GeneratorObject generator) => generator is { Identity: not GeneratorObject.Anonymous, Body.Code.IsCoroutine: false };
+
     /// <summary>Moves the arguments of a valid call into the parameters' registers, if that is free. Any other call is left unchanged.</summary>
     [MethodImpl(Inlined)]
     public static bool TryBind(ref Value first, FunctionObject function, int count, TupleObject names)

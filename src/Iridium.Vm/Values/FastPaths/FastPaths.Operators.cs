@@ -9,6 +9,11 @@ internal static unsafe partial class FastPaths
     /// <summary>The longest strings that can be searched, and compared or copied, without extra fuel.</summary>
     private const int FreeSearch = 31, FreeLength = 63;
 
+    /// <summary>The most items of a tuple that are compared for free.</summary>
+    private const int FreeFields = 3;
+
+    private const ClassTraits Comparisons = ClassTraits.Equality | ClassTraits.Inequality | ClassTraits.Ordering;
+
     /// <summary>Comparison outcomes as bit flags. An operator is the set of outcomes for which it is true.</summary>
     private const int Unknown = 0, Less = 1, Equal = 2, Greater = 4, Unequal = 8;
 
@@ -17,19 +22,23 @@ internal static unsafe partial class FastPaths
     {
         ref Value result = ref At(ref r, op->A);
         ref Value x = ref At(ref r, op->B);
-        if (op->Plain == Opcode.Addiv) return AddTo(ref result, ref x, op->D);
+        if (x.Object is not (null or RunningTotal)) return false;
+        if (op->Plain == Opcode.Addiv) return x.IsBoolean ? Set(ref result, x.Bits + op->D) : AddTo(ref result, ref x, op->D);
         ref Value y = ref At(ref r, op->C);
         return op->Plain switch
         {
-            Opcode.Addv => Add(ref result, ref x, ref y),
+            // Counting with `total += condition` is common.
+            Opcode.Addv => x.IsIntegral && y.IsIntegral ? Integers.CanAdd(x.Bits, y.Bits) && Set(ref result, x.Bits + y.Bits) : Add(ref result, ref x, ref y),
             Opcode.Subv => Subtract(ref result, ref x, ref y),
             Opcode.Mulv => Multiply(ref result, ref x, ref y),
             Opcode.Divv => Divide(ref result, ref x, ref y),
-            // A power raises on overflow, whereas a product becomes infinite.
-            Opcode.Pow => y is { IsInteger: true, Bits: 2 } && (x.IsInteger || Math.Abs(x.Float) < 1e150) && Multiply(ref result, ref x, ref x),
+            Opcode.Pow => y is { IsInteger: true, Bits: 2 } && Square(ref result, ref x),
             _ => x.IsInteger && y.IsInteger && OnIntegers(ref result, x.Bits, y.Bits, op->Plain),
         };
     }
+
+    /// <remarks>A power raises on overflow, whereas a product becomes infinite.</remarks>
+    public static bool Square(ref Value result, ref Value x) => (x.IsInteger || Math.Abs(x.Float) < 1e150) && Multiply(ref result, ref x, ref x);
 
     [MethodImpl(Inlined)]
     public static bool Add(ref Value result, ref Value x, ref Value y) =>
@@ -140,9 +149,8 @@ internal static unsafe partial class FastPaths
     private static int Relate(ref Value x, ref Value y, bool isEquality)
     {
         if (x.IsInteger && y.IsInteger) return x.Bits < y.Bits ? Less : x.Bits > y.Bits ? Greater : Equal;
-        if (x.Ref is string { Length: <= FreeLength } left && y.Ref is string right)
-            return AreEqual(left, right) ? Equal : isEquality ? Unequal : PlainData.CompareStrings(left, right) < 0 ? Less : Greater;
-        if (!BothFloat(ref x, ref y, out double a, out double b)) return isEquality ? RelateByIdentity(x, y) : Unknown;
+        if (x.Ref is string { Length: <= FreeLength } left && y.Ref is string right) return RelateStrings(left, right, isEquality);
+        if (!BothFloat(ref x, ref y, out double a, out double b)) return RelateObjects(x, y, isEquality);
         if (IsLarge(ref x) || IsLarge(ref y)) return Unknown;
         return a < b ? Less : a > b ? Greater : a == b ? Equal : Unequal;
     }
@@ -151,6 +159,39 @@ internal static unsafe partial class FastPaths
     [MethodImpl(Inlined)]
     public static bool AreEqual(string left, string right) =>
         ReferenceEquals(left, right) || left.Length == right.Length && left.GetPinnableReference() == right.GetPinnableReference() && left == right;
+
+    private static int RelateObjects(Value x, Value y, bool isEquality)
+    {
+        if (x.Ref is TupleObject left) return y.Ref is TupleObject right ? RelateTuples(left, right, isEquality) : Unknown;
+        if (isEquality && RelateByIdentity(x, y) is not Unknown and var relation) return relation;
+        (Value a, Value b) = (PlainValueOf(x), PlainValueOf(y));
+        return a.IsBoolean || b.IsBoolean || a.Ref != x.Ref || b.Ref != y.Ref ? RelateScalars(a, b, isEquality) : Unknown;
+
+        // A member of an IntEnum or StrEnum compares as its value.
+        static Value PlainValueOf(Value value) =>
+            value.Ref is InstanceObject { Payload.IsBound: true } item && !item.Class.Has(Comparisons) ? item.Payload : value;
+    }
+
+    private static int RelateTuples(TupleObject left, TupleObject right, bool isEquality)
+    {
+        if (left.Count > FreeFields || left.Class.Has(Comparisons) || right.Class.Has(Comparisons)) return Unknown;
+        ReadOnlySpan<Value> items = left.Items, others = right.Items;
+        for (int index = 0; index < items.Length && index < others.Length; index++)
+            if (RelateScalars(items[index], others[index], isEquality) is not Equal and var relation) return relation;
+        return items.Length < others.Length ? Less : items.Length > others.Length ? Greater : Equal;
+    }
+
+    /// <summary>Relates two integers or booleans, two floats that are not NaN, or two short strings.</summary>
+    [MethodImpl(Inlined)]
+    private static int RelateScalars(Value x, Value y, bool isEquality) =>
+        x.IsIntegral && y.IsIntegral ? x.Bits < y.Bits ? Less : x.Bits > y.Bits ? Greater : Equal
+        : x.Ref is string { Length: <= FreeLength } left && y.Ref is string right ? RelateStrings(left, right, isEquality)
+        : x.IsFloat && y.IsFloat ? x.Float < y.Float ? Less : x.Float > y.Float ? Greater : x.Float == y.Float ? Equal : Unknown
+        : Unknown;
+
+    [MethodImpl(Inlined)]
+    private static int RelateStrings(string left, string right, bool isEquality) =>
+        AreEqual(left, right) ? Equal : isEquality ? Unequal : PlainData.CompareStrings(left, right) < 0 ? Less : Greater;
 
     /// <summary>Equality of None, and of instances that do not define it.</summary>
     private static int RelateByIdentity(Value x, Value y)
@@ -181,6 +222,7 @@ internal static unsafe partial class FastPaths
             DictObject dict when !dict.Class.Has(ClassTraits.Contains) => dict.FindFast(ref item),
             SetObject set when !set.Class.Has(ClassTraits.Contains) => set.FindFast(ref item),
             TupleObject { Count: <= 8, Class.IsBuiltIn: true } tuple => FindAmongFew(tuple.Items, ref item),
+            ListObject { Length: <= 8, Class.IsBuiltIn: true } list => FindAmongFew(list.Items, ref item),
             string { Length: <= FreeSearch } text when item.Ref is string { Length: 1 } one => text.IndexOf(one[0]),
             _ => -2,
         };
@@ -190,8 +232,8 @@ internal static unsafe partial class FastPaths
     /// <returns>The index, -1 if the item is absent, or -2 if a comparison needs the machine.</returns>
     private static int FindAmongFew(ReadOnlySpan<Value> items, ref Value item)
     {
-        // A NaN is found by identity, although it equals nothing.
-        if (item.IsFloat) return -2;
+        // A NaN is found by identity, although it equals nothing. Comparing several tuples takes too long to be free.
+        if (item.IsFloat || item.Ref is TupleObject) return -2;
         for (int index = 0; index < items.Length; index++)
             if (Relate(ref item, ref Unsafe.AsRef(in items[index]), isEquality: true) is var relation && relation is Equal or Unknown)
                 return relation == Equal ? index : -2;

@@ -40,8 +40,9 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     /// <summary>The compiled code if other compiled code can call it, or resume its generators, directly; otherwise null.</summary>
     public BodyCode? CallCode, ResumeCode;
 
-    /// <summary>Whether a call only binds the arguments and pushes a frame, at no extra price.</summary>
-    public bool AllowsDirectCalls => !MakesGenerator && BindsFreely && !HasCallPrice;
+    /// <summary>Whether a call can bind its arguments and push a frame at no extra price. Stars that collect must end the signature.</summary>
+    public bool AllowsDirectCalls =>
+        !MakesGenerator && !HasCallPrice && (BindsFreely || Code.TakesRest && FirstCell == Positional + (Code.TakesKeywords ? 2 : 1));
 
     /// <summary>The approximate fuel used by this function and its callees.</summary>
     public long Heat;
@@ -49,6 +50,7 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     /// <summary>For tests: compiles every function on its first call, unless it is too long.</summary>
     internal static bool CompilesAll { get; set; }
 
+    private readonly bool _collects = code.TakesRest || code.TakesKeywords;
     private volatile bool _isReady;
     private RegisterSet[]? _live;
     private byte[]? _kept;
@@ -66,7 +68,7 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     public readonly int Positional = code.Positional;
 
     /// <summary>Whether binding arguments is free and allocates nothing: the signature is short and has no stars that collect.</summary>
-    public bool BindsFreely => KeywordFuel == 0 && !Code.TakesRest && !Code.TakesKeywords;
+    public bool BindsFreely => KeywordFuel == 0 && !_collects;
 
     public readonly bool MakesGenerator = code.IsGenerator || code.IsCoroutine;
 
@@ -150,6 +152,10 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
         return waits == ReturnKind.Construct || op->Plain != Opcode.Callv && IsLive(instruction, register);
     }
 
+    /// <summary>Whether a generator that is suspended at an instruction needs a register. The item that it has yielded is usually dead.</summary>
+    public bool IsKept(int instruction, int register) => register < Variables || IsLive(instruction, register)
+        && (Start[instruction].Plain != Opcode.Yield || Code.Handlers.Length > 0 || IsLive(instruction + 1, register) && Start[instruction].A != register * Op.Bytes);
+
     /// <summary>
     /// Returns the number of leading registers that a generator suspended at an instruction must keep.
     /// </summary>
@@ -160,7 +166,7 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     {
         Value[] kept = [.. registers];
         for (int register = Variables; register < kept.Length; register++)
-            if (!IsLive(instruction, register)) kept[register] = default;
+            if (!IsKept(instruction, register)) kept[register] = default;
         return kept;
     }
 
@@ -183,7 +189,7 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
         for (int instruction = 0; instruction < kept.Length; instruction++)
         {
             int count = Registers;
-            while (count > Variables && !IsLive(instruction, count - 1)) count--;
+            while (count > Variables && !IsKept(instruction, count - 1)) count--;
             kept[instruction] = (byte)count;
         }
         return kept;

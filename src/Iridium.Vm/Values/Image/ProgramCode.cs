@@ -119,7 +119,12 @@ internal sealed unsafe class ProgramCode
         _code.AsSpan(function.Start * InstructionBytes, function.Length * InstructionBytes);
 
     /// <summary>The function that an instruction belongs to.</summary>
-    public FunctionBody FunctionAt(Op* op) => Functions[_functionOf[(int)Math.Clamp(op - Ops, 0, _functionOf.Length - 1)]];
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public FunctionBody FunctionAt(Op* op)
+    {
+        nuint index = (nuint)((byte*)op - (byte*)Ops) / Op.Bytes;
+        return Functions[index < (nuint)_functionOf.Length ? _functionOf[index] : _functionOf[0]];
+    }
 
     public bool HasPrelude(string name) => _preludeNames.TryGet(name, out _) || _preludeNames.IsIncomplete && Prelude.ContainsKey(name);
 

@@ -35,6 +35,7 @@ internal sealed class LibraryIndex
         SetFastPath(library.BuiltIns, "abs", FastPath.Absolute);
         SetFastPath(library.BuiltIns, "min", FastPath.Minimum);
         SetFastPath(library.BuiltIns, "max", FastPath.Maximum);
+        SetFastPath(library.BuiltIns, "next", FastPath.Next);
         SetFastPath(library.BuiltIns, "len", FastPath.Length);
         SetFastPath(library.BuiltIns, "isinstance", FastPath.IsInstance);
         foreach ((string module, IReadOnlyDictionary<string, Value> members) in library.Modules) Own(module, members);

@@ -43,7 +43,8 @@ public sealed unsafe partial class ValueMachine
             Locals.Store(callee, result);
             return true;
         }
-        return native.Parameters.NeedsOnlyDefaults(count, room) ? RunInLocals(op, native, callee, first, count) : PerformCall(op);
+        return native.Parameters.NeedsOnlyDefaults(count, room) && !(native.FastPath == FastPath.Next && first->Ref is GeneratorObject)
+            ? RunInLocals(op, native, callee, first, count) : PerformCall(op);
     }
 
     /// <summary>Like <see cref="PerformNative"/>, for a class.</summary>
@@ -117,20 +118,21 @@ public sealed unsafe partial class ValueMachine
     internal bool HasRoomForCall(Value* locals, int entry, int registers) =>
         (nuint)locals > StackLimit && Depth + 1 < PlainFrames && Base + DirectCall.DistanceOf(entry) + registers + Margin <= Stack.Length;
 
-    /// <summary>Pushes the frame of a direct call.</summary>
+    /// <summary>Pushes the frame of a direct call. The callee must then add the address of its first instruction to <see cref="Budget"/>.</summary>
     /// <returns>The frame's depth.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal int PushDirect(Value* locals, int entry, int registers, Op* call, Op* start)
+    internal int PushDirect(Value* locals, int entry, int registers, Op* call)
     {
         int depth = Depth + 1, window = Base + DirectCall.DistanceOf(entry);
         ref Frame frame = ref FrameOf(depth);
         frame.Call = call;
         frame.CallerBase = Base;
         frame.Top = window + registers;
+        frame.Kind = DirectCall.KindOf(entry);
         frame.Locals = locals;
         Base = window;
         Depth = depth;
-        Budget += (byte*)start - (byte*)call - Op.Bytes;
+        Budget -= (long)(call + 1);
         return depth;
     }
 
@@ -139,13 +141,38 @@ public sealed unsafe partial class ValueMachine
     internal bool TryPopDirect(int depth, Op* op, object? result)
     {
         ref Frame frame = ref FrameOf(depth);
-        if (frame.IsSpecial || result is null || frame.Kind != ReturnKind.Store && result != Value.NoneTag) return false;
+        if (frame.IsSpecial || result is null || frame.Kind != ReturnKind.Store && !IsUsual(frame.Kind, result)) return false;
+        PopDirect(ref frame, op);
+        return true;
+    }
+
+    /// <summary>Whether the compiled caller of a special method can use its result as it is.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static bool IsUsual(ReturnKind kind, object result) =>
+        kind == ReturnKind.Operator ? result != SingletonObject.NotImplemented : result == (kind == ReturnKind.Truth ? Value.BooleanTag : Value.NoneTag);
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private void PopDirect(ref Frame frame, Op* op)
+    {
         frame.Kind = ReturnKind.Store;
         frame.Locals = null;
         Base = frame.CallerBase;
-        Depth = depth - 1;
+        Depth--;
         Budget += (byte*)frame.Call - (byte*)op;
-        return true;
+    }
+
+    /// <summary>Returns the Python function that an operator, GETITEM or IN would call first on an instance, if finding it is free; otherwise null.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    internal FunctionObject? SpecialMethodOf(Op* op, object? self, Value other)
+    {
+        if (self is not InstanceObject { Class: var type } || type.WorkToFind("") != 0) return null;
+        if (op->Plain is Opcode.Getitem or Opcode.In or Opcode.Notin) return FindMember(type, op->Plain == Opcode.Getitem ? "__getitem__" : "__contains__").Ref as FunctionObject;
+        OperatorNames names = NamesOf(op);
+        bool applies = IsComparison(op->Plain)
+            ? type.Has(op->Plain == Opcode.Eqv ? ClassTraits.Equality : op->Plain == Opcode.Ne ? ClassTraits.Inequality : ClassTraits.Ordering)
+            : !IsInPlace(op) || !FindMember(type, names.InPlace).IsBound;
+        ClassObject otherType = Classes.Of(other);
+        return applies && (otherType == type || !otherType.IsSubclassOf(type)) ? FindMember(type, names.Method).Ref as FunctionObject : null;
     }
 
     /// <summary>RETURN to a caller that waits in <see cref="CompiledBody.Continue"/> or in the interpreter.</summary>
@@ -167,10 +194,19 @@ public sealed unsafe partial class ValueMachine
         (int count, int self) = (DirectCall.CountOf(entry), function is null ? 1 : 0);
         function ??= callee is BoundMethod method ? Unsafe.As<FunctionObject>(method.Function.Ref!) : Unsafe.As<ClassObject>(callee).Initializer!;
         int positional = count - names.Length;
-        if (self + positional > function.Body.Positional || self + count > function.Body.FirstCell || self > 0 && count >= FreeArguments - 1) return null;
-        Locals.Load(locals + self, ref *arguments, positional);
-        if (self + positional < function.Body.FirstCell && !FastPaths.TryFindParameters(ref *locals, function, self + positional, ref arguments[positional], names))
-            return null;
+        FunctionBody body = function.Body;
+        if (self > 0 && count >= FreeArguments - 1) return null;
+        if (function.Code.TakesRest)
+        {
+            if (!names.IsEmpty || callee is ClassObject || !TryCollectRest(locals, function, self, MemoryMarshal.CreateReadOnlySpan(ref *arguments, count))) return null;
+        }
+        else
+        {
+            if (self + positional > body.Positional || self + count > body.FirstCell) return null;
+            Locals.Load(locals + self, ref *arguments, positional);
+            if (self + positional < body.FirstCell && !FastPaths.TryFindParameters(ref *locals, function, self + positional, ref arguments[positional], names))
+                return null;
+        }
         if (callee is BoundMethod bound) Locals.Store(locals, bound.Self);
         else if (callee is ClassObject type)
         {
@@ -178,24 +214,62 @@ public sealed unsafe partial class ValueMachine
             Value instance = new InstanceObject(type);
             Locals.Store(locals, instance);
             Locals.Store(FrameOf(Depth).Locals + call->A / Op.Bytes, instance);
-            FrameOf(Depth + 1).Kind = ReturnKind.Construct;
         }
         return function;
     }
 
-    /// <summary>Pushes the frame of a generator that compiled code resumes directly.</summary>
-    /// <returns>The instruction to continue at, or -1 if the machine must resume the generator.</returns>
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    internal int ResumeDirect(Value* locals, GeneratorObject generator, Op* call, int entry) =>
-        (nuint)locals > StackLimit && TryReopen((ReturnKind)DirectCall.CountOf(entry), generator, call, Budget, locals) ? (int)(Next - generator.Body.Start) : -1;
-
-    /// <summary>Suspends a generator that was resumed directly, at a YIELD or DELEGATE. The code then returns the item.</summary>
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    internal void SuspendDirect(Op* op)
+    /// <summary>Does what <see cref="CollectRest"/> does, if that costs no fuel.</summary>
+    private bool TryCollectRest(Value* locals, FunctionObject function, int self, ReadOnlySpan<Value> arguments)
     {
-        Next = op;
-        Suspend();
+        (int named, bool takesKeywords) = (function.Body.Positional - self, function.Code.TakesKeywords);
+        if (named < 0 || arguments.Length < named || arguments.Length >= FreeArguments || ShortcutOf(function) is not null) return false;
+        long bytes = TupleObject.BytesFor(arguments.Length - named);
+        if (!Meter.HasRoom(bytes + HashTable.EmptyBytes)) return false;
+        Meter.TakeFromRoom(bytes);
+        Meter.BeginStep();
+        Locals.Load(locals + self, ref MemoryMarshal.GetReference(arguments), named);
+        Locals.Store(locals + self + named, arguments.Length == named ? TupleObject.Empty : new TupleObject(arguments[named..]));
+        if (takesKeywords) Locals.Store(locals + self + named + 1, new DictObject(Meter));
+        return true;
     }
+
+    /// <summary>Does what <see cref="PushDirect"/> does, for a generator that is suspended and is not handling an exception.</summary>
+    /// <returns>The frame's depth, or 0 if the machine must resume the generator.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal int TryPushGenerator(Value* locals, int entry, int registers, Op* call, GeneratorObject generator)
+    {
+        if (generator.IsRunning | generator.IsCompleted || generator.Handled is not null || !HasRoomForCall(locals, entry, registers)) return 0;
+        int depth = PushDirect(locals, entry, registers, call);
+        ref Frame frame = ref FrameOf(depth);
+        frame.IsSpecial = generator.IsRunning = true;
+        frame.Generator = generator;
+        return depth;
+    }
+
+    /// <summary>Loads the registers of a generator that has been pushed, if its code has no resumption for its instruction.</summary>
+    /// <returns>The instruction to continue at.</returns>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    internal int LoadGenerator(Value* locals, GeneratorObject generator)
+    {
+        Locals.Load(locals, ref generator.Registers[0], generator.Registers.Length);
+        Next = ResumptionOf(generator, ref *locals);
+        Budget += (long)Next;
+        return (int)(Next - generator.Body.Start);
+    }
+
+    /// <summary>Pops the frame of a generator whose code has saved its registers, and is not handling an exception.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal void PopGenerator(int depth, GeneratorObject generator, Op* op, int instruction)
+    {
+        ref Frame frame = ref FrameOf(depth);
+        generator.Instruction = instruction;
+        frame.IsSpecial = generator.IsRunning = false;
+        frame.Generator = null;
+        PopDirect(ref frame, op);
+    }
+
+    /// <summary>Whether the current frame is in an <c>except</c> or <c>finally</c> block.</summary>
+    internal bool IsHandling() => FrameOf(Depth).Handled is not null;
 
     /// <summary>YIELD to a resumer that waits in <see cref="CompiledBody.Continue"/> or in the interpreter.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]

@@ -153,13 +153,12 @@ public sealed unsafe partial class ValueMachine
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private bool TryReopen(ReturnKind kind, GeneratorObject generator, Op* op, long budget, Value* locals = null)
+    private bool TryReopen(ReturnKind kind, GeneratorObject generator, Op* op, long budget)
     {
         if (generator is not { IsRunning: false, IsCompleted: false, Handled: null }) return false;
         FunctionBody body = generator.Body;
-        Op* at = body.Start + generator.Instruction;
         int depth = Depth + 1;
-        if (generator.HasStarted && at->Plain is not (Opcode.Yield or Opcode.Delegate) || depth >= PlainFrames) return false;
+        if (depth >= PlainFrames) return false;
         ref Frame frame = ref FrameOf(depth);
         int window = Unsafe.Subtract(ref frame, 1).Top;
         int top = window + body.Registers;
@@ -172,20 +171,23 @@ public sealed unsafe partial class ValueMachine
         frame.Generator = generator;
         generator.IsRunning = true;
         (Base, Depth) = (window, depth);
-        ref Value r = ref locals is null ? ref FastPaths.Item(Stack, window) : ref *locals;
-        ref Value saved = ref FastPaths.Item(generator.Registers, 0);
-        if (locals is null) Copy(ref saved, ref r, body.KeptAt(generator.Instruction));
-        else Locals.Load(frame.Locals = locals, ref saved, body.KeptAt(generator.Instruction));
-        if (generator.HasStarted)
-        {
-            FastPaths.At(ref r, at->A) = Value.None;
-            // DELEGATE is executed again for each item.
-            if (at->Plain == Opcode.Yield) at++;
-        }
-        generator.HasStarted = true;
-        Budget = budget + ((byte*)at - (byte*)op) - Op.Bytes;
-        Next = at;
+        ref Value r = ref FastPaths.Item(Stack, window);
+        Copy(ref FastPaths.Item(generator.Registers, 0), ref r, body.KeptAt(generator.Instruction));
+        Next = ResumptionOf(generator, ref r);
+        Budget = budget + ((byte*)Next - (byte*)op) - Op.Bytes;
         return true;
+    }
+
+    /// <summary>Sends None to a generator whose registers are in a frame, and returns the instruction at which it continues.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static Op* ResumptionOf(GeneratorObject generator, ref Value r)
+    {
+        Op* at = generator.Body.Start + generator.Instruction;
+        bool isSuspended = generator.HasStarted && at->Plain is Opcode.Yield or Opcode.Delegate;
+        generator.HasStarted = true;
+        if (isSuspended) FastPaths.At(ref r, at->A) = Value.None;
+        // DELEGATE is executed again for each item.
+        return isSuspended && at->Plain == Opcode.Yield ? at + 1 : at;
     }
 
     /// <summary>YIELD without suspending, if the resumer is a <see cref="LoopBody"/> that can take the item on its fast path.</summary>

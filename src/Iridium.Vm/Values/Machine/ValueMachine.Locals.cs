@@ -39,14 +39,13 @@ public sealed unsafe partial class ValueMachine
     /// <summary>The number of a frame's registers, without those that the frame of its callee overlaps.</summary>
     private int CountRegisters(int depth) => (depth == Depth ? Frames[depth].Top : Math.Min(Frames[depth].Top, BaseOf(depth + 1))) - BaseOf(depth);
 
-    /// <summary>Moves the current frame's registers into the locals of the compiled code that continues it.</summary>
-    /// <returns>The frame's depth.</returns>
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    internal int Adopt(Value* locals, int count)
+    /// <summary>Gives the current frame to compiled code.</summary>
+    /// <returns>The first of the registers, which the code must now copy to its locals.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal ref Value Adopt(Value* locals)
     {
-        Locals.Load(locals, ref Stack[Base], count);
         FrameOf(Depth).Locals = locals;
-        return Depth;
+        return ref FastPaths.Item(Stack, Base);
     }
 
     /// <summary>Moves a frame's registers back to the machine's stack, because its compiled code exits.</summary>
@@ -88,7 +87,7 @@ public sealed unsafe partial class ValueMachine
             // The current instruction might have written its result before completing.
             int result = depth == Depth ? Next->A / Op.Bytes : -1;
             bool isCalling = depth == Depth && Next->Plain == Isa.Opcode.Callv && frame.FirstMoved == 0;
-            for (int register = 0; register < body.Registers; register++)
+            for (int register = 0; register < body.Registers + Locals.Spare; register++)
             {
                 bool isDead = register >= count || register >= body.Variables && register != result && !IsLive(body, depth, instruction, register);
                 if (register < count && (isDead || frame.HasLocal(register)) && !IsArgument(first + register)) Stack[first + register] = default;

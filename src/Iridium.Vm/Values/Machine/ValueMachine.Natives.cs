@@ -15,6 +15,8 @@ public sealed unsafe partial class ValueMachine
     {
         if (native.FastPath != FastPath.None && FastPaths.CallBuiltIn(this, native.FastPath, ref Stack[window], count) is { IsBound: true } result)
             return Finish(ReturnKind.Store, result);
+        if (native.FastPath == FastPath.Next && count == 1 && Stack[window].Ref is GeneratorObject generator && FastPaths.IsResumedByNext(generator))
+            return Resume(ReturnKind.Store, generator, Value.None);
         return native.Parameters.TryComplete(Stack.AsSpan(window), ref count)
             ? Complete(ReturnKind.Store, RunOnStack(native, window, count)) : Invoke(ReturnKind.Store, native, window, count, TupleObject.Empty);
     }
