@@ -161,6 +161,33 @@ public sealed class CompiledCodeTests
         Assert.Equal(2, versions.OfType<CompiledBody>().Count());
     }
 
+    /// <summary>The interpreter that runs <c>fail</c> for <c>middle</c> goes on to run the handler in <c>outer</c>, which is compiled.</summary>
+    [Fact]
+    public void A_failure_in_native_code_spills_a_frame_below_the_one_that_entered_compiled_code()
+    {
+        var machine = new Machine(Verify(PythonScript.Compile("""
+            def fail(): raise KeyError
+            def middle(): fail()
+            def outer():
+                total = 0
+                try: middle()
+                except KeyError: pass
+                for number in range(10_000): total += number
+                try: hash([])
+                except TypeError: print(total)
+            outer()
+            """)));
+        FunctionBody Find(string name) => machine.Values!.Program.Functions.Single(body => body.Code is { Module: 0 } code && code.Name == name);
+        Find("middle").Compile();
+        Find("outer").Compile();
+        // Without its first entry point, outer is interpreted until its handler.
+        FunctionBody outer = Find("outer");
+        unsafe { outer.Start->Code = outer.Tiering!.CodeAt(0); }
+        List<VmEffect> effects = [];
+        Assert.Equal(Stop.Halted, Interpreter.Instance.Run(machine, 1_000_000, effects).Stop);
+        Assert.Equal("49995000\n", string.Concat(effects.OfType<VmEffect.Print>().Select(print => print.Text)));
+    }
+
     [Fact]
     public void A_presized_dict_does_not_outgrow_one_that_began_empty()
     {

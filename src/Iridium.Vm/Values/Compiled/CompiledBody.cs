@@ -72,15 +72,17 @@ internal sealed unsafe class CompiledBody
     /// <returns>False if the thread's stack is too deep. Compiled callers then exit too.</returns>
     public bool TryEnter(ValueMachine machine)
     {
-        if (machine.StackLimit != 0) return TryRun(machine);
         int depth = machine.Depth;
+        // After an exception, an interpreter that compiled code has called can be running a frame below all compiled ones.
+        machine.LowestCompiled = machine.StackLimit == 0 ? depth : Math.Min(depth, machine.LowestCompiled);
+        if (machine.StackLimit != 0) return TryRun(machine);
         machine.StackLimit = (nuint)(&depth) - MaxStackBytes;
         try
         {
             return TryRun(machine);
         }
         // A filter runs before the stack is unwound, while the locals still exist.
-        catch when (machine.SpillFramesFrom(depth))
+        catch when (machine.SpillAll())
         {
             throw;
         }

@@ -9,6 +9,9 @@ public sealed unsafe partial class ValueMachine
     /// <summary>The address on the thread's stack below which compiled code makes no calls, or 0 while none is running.</summary>
     internal nuint StackLimit;
 
+    /// <summary>While compiled code is running, no frame below this depth has locals.</summary>
+    internal int LowestCompiled;
+
     /// <summary>The function that compiled code has most recently had to interpret, or null.</summary>
     internal Op* Missed;
 
@@ -60,9 +63,9 @@ public sealed unsafe partial class ValueMachine
 
     /// <summary>Spills all compiled frames, because a .NET exception is about to unwind them.</summary>
     /// <returns>False, for use as an exception filter.</returns>
-    internal bool SpillFramesFrom(int depth)
+    internal bool SpillAll()
     {
-        for (; depth <= Depth; depth++)
+        for (int depth = LowestCompiled; depth <= Depth; depth++)
             if (Frames[depth].Locals is not null) Spill(depth);
         return false;
     }
