@@ -39,6 +39,8 @@ internal static class DirectCalls
                 return length;
             case NativeFunction native when item.Object is null && IsPure(native, item):
                 return TryRun(ref call, native, item, default);
+            case ClassObject type when type == Classes.Str && ValueMachine.StringOf(item) is { } text:
+                return item.IsInteger ? call.NewString(text) : text;
             case ClassObject type when item.Object is null && (type == Classes.Int || type == Classes.Float || type == Classes.Str):
                 return TryRun(ref call, (NativeFunction)call.Machine.FindMember(type, "__new__").Ref!, type, item);
             default:

@@ -25,6 +25,7 @@ internal static class Iterables
     public static bool TryTake(ref NativeCall call, Value source, out ReadOnlySpan<Value> items)
     {
         items = default;
+        if (source.Ref is GeneratorObject) return false;
         if (source.Object is { Class.IsBuiltIn: true })
         {
             switch (source.Ref)

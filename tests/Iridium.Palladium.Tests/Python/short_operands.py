@@ -1,5 +1,5 @@
 # Short numbers, plain keys and small collections take their own paths in native code. Checksums stand for long outputs.
-import abc, collections, datetime, decimal, enum, functools, itertools, math, operator, random, statistics, typing, zlib
+import abc, collections, datetime, decimal, enum, functools, heapq, itertools, math, operator, random, statistics, typing, zlib
 from decimal import Decimal
 
 ROUNDS = 60
@@ -67,7 +67,7 @@ check("integers", integers)
 check("sums", lambda: (sum(numbers()), sum(tuple(numbers()), 0.5), sum(dict(enumerate(numbers())).values())))
 check("statistics", lambda: (statistics.mean(numbers()), statistics.variance(numbers()), statistics.pstdev(numbers())))
 check("orders", order)
-check("functions", lambda: [f"{function(rng.random()):.13e}" for function in (math.exp, math.log, math.log10, math.sin, math.cos, math.asin, math.atan)])
+check("functions", lambda: [f"{function(rng.random()):.13e}" for function in (math.exp, math.log, math.log10, math.sin, math.cos, math.asin, math.atan, math.tanh)])
 print(math.log10(1000), math.log2(8), math.log(1), math.exp(0), 4 ** 1.5, 10.0 ** 22, 10.0 ** -3, math.cos(0), math.sin(math.pi), math.atan2(1, 1))
 print([attempt(operation, left, 0) for left in (1, 1.5, 2 ** 70) for operation in (operator.truediv, operator.floordiv, operator.mod, divmod)])
 print(attempt(Decimal, "x"), "it's 2nd-rate".title(), "aB cD".capitalize(), "abc"[::-1], [attempt(sorted, ["a", 1]), attempt(lambda: max(["1", "x"], key=int))])
@@ -147,3 +147,11 @@ print(dict(pairs), list(pairs), dict(zip(("a", "b"), [1])), sorted(set(table) | 
 members = {"z", Key("a")}
 members.update(table, table.keys(), members)
 print(sorted(members), members.isdisjoint({Key("a")}), members >= {"z"})
+
+
+for size in (None, 2):
+    cached = functools.lru_cache(size)(lambda *args: args)
+    print([cached(*args) for args in ((), (1,), ("a",), (("a",),), (1, 2), (1, 2, 3), (1, 2, 3, 4), (1, 2, 3), ("a",))], cached.cache_info())
+heap = [(1, "a"), (2.5, "b"), (1.0, 0), (3, "c")][1:]
+heapq.heapify(heap)
+print(attempt(heapq.heappush, heap, (1, "d")), sorted(heap, key=repr), list(heapq.merge("ac", "Ab", "", key=str.lower)))

@@ -114,6 +114,9 @@ internal static class Exponentials
         if (double.IsNaN(number) || number == 0) return number;
         double size = Math.Abs(number);
         if (size > 22) return Math.Sign(number);
+        if (size > 0.125 && Estimates.Exp(2 * size, out double scale).Scale(scale) is var exponential
+            && Estimates.TryRound((exponential - 1) / (exponential + 1), Estimates.Error, out double estimate))
+            return Math.CopySign(estimate, number);
         DoubleDouble growth = size < 0.25 ? Small(2 * size) : Exp(2 * size, out int power) * Power(power) - 1;
         return Math.CopySign((growth / (growth + 2)).High, number);
     }

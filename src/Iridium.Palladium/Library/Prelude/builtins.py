@@ -564,9 +564,12 @@ def list_sort(target, key, is_reversed):
 # Lists and tuples whose items have user-defined comparisons
 
 def list_extend(target, source, result):
-    append = list.append
-    for item in list.copy(source) if source is target else source:
-        append(target, item)
+    if type(target) is list:
+        for item in source:
+            target.append(item)
+    else:
+        for item in list.copy(source) if source is target else source:
+            list.append(target, item)
     return result
 
 
@@ -698,6 +701,12 @@ def set_remove(table, key, must_exist):
         _remove_at(table, index)
     elif must_exist:
         raise KeyError(key)
+
+
+def set_add_all(table, source, result):
+    for key in source:
+        table.add(key)
+    return result
 
 
 def set_change(table, sources, adds, result):

@@ -152,11 +152,27 @@ def _cached(function, maxsize, typed):
         results[key] = result
         return result
 
+    # The shortcut calls one of these after a miss. A recursive function spends much of its time in them.
+
     def compute(key, args):
-        counts[1] += 1
         return store(key, function(*args))
 
-    shortcut = None if typed else cache_lookup(results, counts, limited, compute)
+    def compute_one(key, first):
+        if limited:
+            return store(key, function(first))
+        results[key] = result = function(first)
+        return result
+
+    def compute_two(key, first, second):
+        if limited:
+            return store(key, function(first, second))
+        results[key] = result = function(first, second)
+        return result
+
+    def compute_three(key, first, second, third):
+        return store(key, function(first, second, third))
+
+    shortcut = None if typed else cache_lookup(results, counts, limited, (compute, compute_one, compute_two, compute_three))
 
     def wrapper(*args, **kwargs):
         shortcut                               # the VM tries this native code first; see CallShortcut
@@ -165,7 +181,7 @@ def _cached(function, maxsize, typed):
             key = (_nothing, args, *kwargs.items())
             if typed:
                 key += tuple([type(value) for value in (*args, *kwargs.values())])
-        elif len(args) == 1 and type(args[0]) is int:
+        elif len(args) == 1 and type(args[0]) in (int, str):
             key = args[0]                      # so that f(1) is cached separately from f(1.0) and f(True)
         result = results.get(key, _nothing)
         if result is _nothing:

@@ -12,24 +12,47 @@ def nsmallest(n, iterable, key=None):
 
 
 def merge(*iterables, key=None, reverse=False):
-    """Keeps the head of each input in a list whose last entry comes next. Ties go to the earlier input."""
+    """Ties go to the earlier input."""
+    return _merge_descending(iterables, key) if reverse else _merge_ascending(iterables, key)
+
+
+def _merge_ascending(iterables, key):
     heads = []
     for order, iterable in enumerate(iterables):
-        _advance(heads, iter(iterable), order, key, reverse)
+        source = iter(iterable)
+        for item in source:
+            heads.append((item if key is None else key(item), order, item, source))
+            break
+    heapify(heads)
+    while heads:
+        _, order, item, source = heads[0]
+        yield item
+        for item in source:
+            heapreplace(heads, (item if key is None else key(item), order, item, source))
+            break
+        else:
+            heappop(heads)
+
+
+def _merge_descending(iterables, key):
+    """Keeps the head of each input in a list whose last entry comes next."""
+    heads = []
+    for order, iterable in enumerate(iterables):
+        _advance(heads, iter(iterable), order, key)
     while heads:
         _, order, item, source = heads.pop()
         yield item
-        _advance(heads, source, order, key, reverse)
+        _advance(heads, source, order, key)
 
 
-def _advance(heads, source, order, key, reverse):
+def _advance(heads, source, order, key):
     for item in source:
         rank = item if key is None else key(item)
         low, high = 0, len(heads)
         while low < high:
             middle = (low + high) // 2
             other = heads[middle]
-            if order < other[1] if rank == other[0] else other[0] < rank if reverse else rank < other[0]:
+            if order < other[1] if rank == other[0] else other[0] < rank:
                 low = middle + 1
             else:
                 high = middle

@@ -13,7 +13,10 @@ internal sealed class CacheLookup() : CallShortcut(Type)
 
     private bool _isLimited;
 
-    /// <summary>Takes the key and the arguments, calls the function and stores its result.</summary>
+    /// <summary>
+    /// Takes the key and a tuple of the arguments, calls the function and stores its result. In a tuple of such functions, the others
+    /// take the key and one, two or three arguments.
+    /// </summary>
     private Value _compute;
 
     public static ClassObject Type { get; } = new("cache_lookup", "_caching", Classes.Object, static () => new CacheLookup());
@@ -45,12 +48,26 @@ internal sealed class CacheLookup() : CallShortcut(Type)
 
     public override Value TryCall(ValueMachine machine, ReadOnlySpan<Value> arguments, ReadOnlySpan<Value> keywords)
     {
-        if (!keywords.IsEmpty || _counts!.Items is not [{ IsInteger: true } hits, _]) return default;
+        if (!keywords.IsEmpty || _counts!.Items is not [{ IsInteger: true } hits, { IsInteger: true } misses]) return default;
         Meter meter = machine.Meter;
         meter.Work(2);
-        Value key = arguments is [{ IsInteger: true } number] ? number : NewTuple(meter, arguments);
-        if (!_results!.TryFind(meter, key, out int index)) return default;
-        if (index < 0) return machine.Call(_compute, key, key.IsInteger ? NewTuple(meter, arguments) : key);
+        var computes = _compute.Ref as TupleObject;
+        bool isOwnKey = arguments is [{ IsInteger: true }] || arguments is [{ Ref: string }] && computes is not null;
+        Value key = isOwnKey ? arguments[0] : NewTuple(meter, arguments);
+        int index = _results!.FindFast(ref key);
+        if (index < -1 && !_results.TryFind(meter, key, out index)) return default;
+        if (index < 0)
+        {
+            if (computes is not { Count: 4 }) return machine.Call(_compute, key, isOwnKey ? NewTuple(meter, arguments) : key);
+            _counts[1] = misses.Bits + 1;
+            return arguments switch
+            {
+                [var first] => machine.Call(computes[1], key, first),
+                [var first, var second] => machine.Call(computes[2], key, first, second),
+                [var first, var second, var third] => machine.Call(computes[3], key, first, second, third),
+                _ => machine.Call(computes[0], key, key),
+            };
+        }
         Value result = _results.ItemAt(index);
         _counts[0] = hits.Bits + 1;
         if (_isLimited) _results.MoveToEnd(meter, index);

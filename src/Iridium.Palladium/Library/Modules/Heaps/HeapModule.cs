@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Heaps;
@@ -33,7 +34,8 @@ internal static class HeapModule
         ListObject heap = Heap(ref call, "heappop() argument");
         if (heap.Count == 0) return call.Raise(ErrorKind.IndexError, "index out of range");
         Value last = heap[heap.Count - 1];
-        heap.RemoveRange(call.Meter, heap.Count - 1, 1);
+        heap[heap.Count - 1] = default;
+        heap.Length--;
         if (heap.Count == 0) return last;
         Value first = heap[0];
         heap[0] = last;
@@ -80,17 +82,23 @@ internal static class HeapModule
         Span<Value> items = heap.Items;
         Value item = items[top];
         place = top;
-        for (int child = 2 * top + 1; child < items.Length; child = 2 * place + 1)
+        try
         {
-            call.Work(1);
-            if (child + 1 < items.Length)
+            for (int child = 2 * top + 1; child < items.Length; child = 2 * place + 1)
             {
-                if (!PlainData.TryLess(call.Meter, items[child], items[child + 1], out bool less)) return false;
-                if (!less) child++;
+                call.Work(1);
+                if (child + 1 < items.Length)
+                {
+                    if (!TryLess(call.Meter, items[child], items[child + 1], out bool less)) return false;
+                    if (!less) child++;
+                }
+                items[place] = items[child];
+                place = child;
             }
-            items[place] = items[child];
-            items[child] = item;
-            place = child;
+        }
+        finally
+        {
+            items[place] = item;
         }
         return TrySiftUp(ref call, heap, top, place, out place);
     }
@@ -99,16 +107,37 @@ internal static class HeapModule
     {
         Span<Value> items = heap.Items;
         Value item = items[from];
-        for (place = from; place > top;)
+        place = from;
+        try
         {
-            call.Work(1);
-            int parent = (place - 1) / 2;
-            if (!PlainData.TryLess(call.Meter, item, items[parent], out bool less)) return false;
-            if (!less) break;
-            items[place] = items[parent];
-            items[parent] = item;
-            place = parent;
+            while (place > top)
+            {
+                call.Work(1);
+                int parent = (place - 1) / 2;
+                if (!TryLess(call.Meter, item, items[parent], out bool less)) return false;
+                if (!less) break;
+                items[place] = items[parent];
+                place = parent;
+            }
+            return true;
         }
-        return true;
+        finally
+        {
+            if (place != from) items[place] = item;
+        }
+    }
+
+    /// <summary>Most heaps hold tuples whose first items, a cost or a time, decide.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static bool TryLess(Meter meter, Value left, Value right, out bool less)
+    {
+        if (left.Ref is TupleObject { Count: > 0 } first && right.Ref is TupleObject { Count: > 0 } second
+            && first.Shape == second.Shape && first.Shape == Classes.Tuple.EmptyShape)
+        {
+            (Value a, Value b) = (first[0], second[0]);
+            less = a.IsInteger ? a.Bits < b.Bits : a.Float < b.Float;
+            if (a.Ref == b.Ref && (a.IsInteger ? a.Bits != b.Bits : a.IsFloat && (less || b.Float < a.Float))) return true;
+        }
+        return PlainData.TryLess(meter, left, right, out less);
     }
 }

@@ -114,6 +114,8 @@ internal static class SetMembers
     /// <summary>Adds or removes all items of several iterables.</summary>
     private static Value Change(ref NativeCall call, SetObject set, scoped ReadOnlySpan<Value> sources, bool adds, Value result)
     {
+        if (adds && sources is [{ Ref: GeneratorObject } generator] && set.Class == Classes.Set && call.Machine.HasPrelude("set_add_all"))
+            return call.Defer("set_add_all", set, generator, result);
         foreach (Value source in sources)
         {
             call.Work(1);
