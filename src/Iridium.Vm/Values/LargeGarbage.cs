@@ -1,8 +1,11 @@
+using System.Runtime;
+
 namespace Iridium.Vm.Values;
 
 /// <summary>
 /// .NET collects large objects in the background while allocation goes on, so a loop that copies one large value can grow a small
-/// process by many times the memory limit. This collects them in time. It changes no result and no charge.
+/// process by many times the memory limit. So can one that keeps small values just long enough for them to reach the oldest generation.
+/// This collects both in time. It changes no result and no charge.
 /// </summary>
 internal static class LargeGarbage
 {
@@ -11,13 +14,16 @@ internal static class LargeGarbage
 
     private const long Allowance = 40 << 20;
 
+    /// <summary>How much more than after the latest full collection may survive the partial ones.</summary>
+    private const long MaxPromotedBytes = 24 << 20;
+
     /// <summary>A larger heap belongs to a busy host. A blocking collection would stall it, and the garbage matters less.</summary>
     private const long MaxLiveBytes = 256 << 20;
 
     /// <summary>Free memory beyond this is returned to the system: a growing buffer cannot reuse what its predecessors left.</summary>
     private const long MaxFreeBytes = 48 << 20;
 
-    /// <summary>Collections are paid from a credit that grows by a tenth of the elapsed time, so that a script cannot stall its host.</summary>
+    /// <summary>Blocking collections are paid from a credit that grows by a tenth of the elapsed time, so that a script cannot stall its host.</summary>
     private const long MaxCreditMilliseconds = 1000;
 
     private static readonly Lock Gate = new();
@@ -36,12 +42,51 @@ internal static class LargeGarbage
         lock (Gate)
         {
             _allocated = bytes;
-            long started = Now;
-            _credit = Math.Min(MaxCreditMilliseconds, _credit + (started - _creditTime) / 10);
-            if (_credit > 0 && LiveBytes(GC.GetGCMemoryInfo()) < MaxLiveBytes) Collect();
-            _creditTime = Now;
-            _credit -= _creditTime - started;
+            CollectIfSmall();
         }
+    }
+
+    /// <summary>Called whenever a program has allocated as much as its limit had room for.</summary>
+    public static void CheckPromoted()
+    {
+        if (!HasPromotedTooMuch()) return;
+        lock (Gate)
+            if (HasPromotedTooMuch()) CollectIfSmall();
+    }
+
+    private static bool HasPromotedTooMuch() => LiveBytes(GC.GetGCMemoryInfo()) - LiveBytes(LatestFullCollection()) > MaxPromotedBytes;
+
+    private static GCMemoryInfo LatestFullCollection()
+    {
+        (GCMemoryInfo blocking, GCMemoryInfo background) = (GC.GetGCMemoryInfo(GCKind.FullBlocking), GC.GetGCMemoryInfo(GCKind.Background));
+        return blocking.Index > background.Index ? blocking : background;
+    }
+
+    private static void CollectIfSmall()
+    {
+        if (LiveBytes(GC.GetGCMemoryInfo()) >= MaxLiveBytes) return;
+        long started = Now;
+        _credit = Math.Min(MaxCreditMilliseconds, _credit + (started - _creditTime) / 10);
+        _creditTime = started;
+        if (_credit <= 0)
+        {
+            CollectInBackground(deadline: started + MaxCreditMilliseconds);
+            return;
+        }
+        Collect();
+        _creditTime = Now;
+        _credit -= _creditTime - started;
+    }
+
+    /// <summary>Only the threads that make the garbage wait for this collection.</summary>
+    private static void CollectInBackground(long deadline)
+    {
+        if (GCSettings.LatencyMode == GCLatencyMode.Batch) return;
+        long latest = LatestFullCollection().Index;
+        GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+#pragma warning disable RS0030 // .NET has no event for the end of a background collection, and no program can observe the delay.
+        while (LatestFullCollection().Index == latest && Now < deadline) Thread.Sleep(1);
+#pragma warning restore RS0030
     }
 
     private static void Collect()

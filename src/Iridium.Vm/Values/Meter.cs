@@ -357,6 +357,7 @@ public sealed class Meter
     {
         DropCaches();
         if (Recount is null) return;
+        LargeGarbage.CheckPromoted();
         long held = Used - _before;
         _before = Recount();
         Used = _before + held;

@@ -11,6 +11,9 @@ internal sealed class ClassFactory(ValueMachine machine)
     /// <summary>Hundreds of error messages include a class name and are built before they are charged for.</summary>
     private const int MaxNameLength = 1000;
 
+    /// <summary>It includes the shapes and caches that the first instances fill, on which no charge may depend.</summary>
+    private const int FuelPerClass = 400;
+
     /// <exception cref="ProgramError">The arguments do not form a valid class.</exception>
     public ClassObject Make(ClassObject metaclass, string name, TupleObject bases, DictObject body)
     {
@@ -38,7 +41,7 @@ internal sealed class ClassFactory(ValueMachine machine)
             throw new ProgramError(ErrorKind.NotImplementedError, "a metaclass cannot define mro() in Iridium: reorder the bases");
         Meter meter = machine.Meter;
         long inherited = parents.Sum(parent => parent.Mro.Length);
-        meter.Work(100 + body.End + (parents.Length == 1 ? inherited : inherited * inherited * (1 + parents.Length / 32)));
+        meter.Work(FuelPerClass + body.End + (parents.Length == 1 ? inherited : inherited * inherited * (1 + parents.Length / 32)));
         if (parents.Length > 1)
         {
             meter.Work(parents.Sum(parent => (long)parent.Mro.Length * (parent.Slots?.Count ?? 0)));

@@ -12,11 +12,20 @@ internal sealed class Shape
     /// <summary>The maximum number of cached shapes per class and per program. The cache is not metered.</summary>
     private const int MaxShared = 256, MaxSharedInProgram = 32_768;
 
+    /// <summary>More names are searched by hash, because comparing many similar ones takes longer than an instruction may.</summary>
+    private const int MaxCompared = 8;
+
+    /// <summary>It differs for each process, so that names cannot be crafted to collide. No result depends on it.</summary>
+    private static readonly int Seed = HashCode.Combine(0);
+
     /// <summary>
     /// The first <see cref="Count"/> are this shape's. A shape shares the array with its first successor and holds no link to its
     /// predecessor, so an object with a shape of its own keeps one shape alive, and not one for each attribute.
     /// </summary>
     private readonly string?[] _names = [];
+
+    /// <summary>The hashes of <see cref="_names"/>, if there can be more than <see cref="MaxCompared"/>. It is shared in the same way.</summary>
+    private readonly int[]? _hashes;
 
     /// <summary>Most shapes have one successor, and a dictionary would be several times their size.</summary>
     private Shape? _firstNext;
@@ -33,12 +42,15 @@ internal sealed class Shape
     {
         Class = parent.Class;
         Count = parent.Count + 1;
-        _names = parent._names;
+        (_names, _hashes) = (parent._names, parent._hashes);
         if (_names.Length < Count || _names[parent.Count] is not null)
         {
             _names = new string?[Math.Max(4, System.Numerics.BitOperations.RoundUpToPowerOf2((uint)Count))];
             Array.Copy(parent._names, _names, parent.Count);
+            _hashes = _names.Length > MaxCompared ? new int[_names.Length] : null;
+            for (int slot = 0; _hashes is not null && slot < parent.Count; slot++) _hashes[slot] = parent._hashes?[slot] ?? HashOf(_names[slot]!);
         }
+        _hashes?[parent.Count] = HashOf(name);
         _names[parent.Count] = name;
     }
 
@@ -64,10 +76,14 @@ internal sealed class Shape
     /// <summary>The slot of an attribute, or -1.</summary>
     public int Find(string name)
     {
+        if (_hashes is not null) return name.Length <= MaxNameLength ? FindByHash(name) : -1;
         for (int slot = Count - 1; slot >= 0; slot--)
             if (_names[slot] == name) return slot;
         return -1;
     }
+
+    /// <summary>Whether an attribute is in that slot.</summary>
+    public bool HasAt(int slot, string name) => (uint)slot < (uint)Count && _names[slot] == name;
 
     /// <summary>Returns the shape that results from adding an attribute.</summary>
     public Shape With(string name, Meter meter)
@@ -79,5 +95,15 @@ internal sealed class Shape
         Class.EmptyShape.SharedCount++;
         meter.SharedShapes++;
         return _firstNext is null ? _firstNext = next : (_next ??= [])[name] = next;
+    }
+
+    private static int HashOf(string name) => (int)PlainData.HashString(name, Seed);
+
+    private int FindByHash(string name)
+    {
+        int hash = HashOf(name), slot = Count;
+        while ((slot = _hashes.AsSpan(0, slot).LastIndexOf(hash)) >= 0)
+            if (_names[slot] == name) break;
+        return slot;
     }
 }

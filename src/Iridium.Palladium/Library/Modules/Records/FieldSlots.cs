@@ -24,8 +24,9 @@ internal sealed class FieldSlots
     /// <summary>Defaults such as enum members. They become descriptors if their own class changes, so they are checked each time.</summary>
     private readonly InstanceObject[] _objectDefaults;
 
+    /// <summary>Where each field was last found. Each is checked on its own, because two instances can have different shapes.</summary>
     private readonly int[] _slots;
-    private Shape? _shapeOfSlots;
+
     private Shape? _newShape;
     private FieldSlots? _next;
 
@@ -72,13 +73,10 @@ internal sealed class FieldSlots
     /// <summary>Returns a field of an instance of the class, or an unbound value if the instance does not have it.</summary>
     public Value Get(InstanceObject instance, int field)
     {
-        if (instance.Shape != _shapeOfSlots)
-        {
-            if (instance.Shape.IsOpen) return instance.GetAttribute(_names[field].String!);
-            for (int index = 0; index < _slots.Length; index++) _slots[index] = instance.Shape.Find(_names[index].String!);
-            _shapeOfSlots = instance.Shape;
-        }
-        return _slots[field] >= 0 ? instance.Slots[_slots[field]] : default;
+        string name = _names[field].String!;
+        if (instance.Shape.IsOpen) return instance.GetAttribute(name);
+        ref int slot = ref _slots[field];
+        return instance.Shape.HasAt(slot, name) || (slot = instance.Shape.Find(name)) >= 0 ? instance.Slots[slot] : default;
     }
 
     /// <param name="isRaw">Whether to bypass the class's <c>__setattr__</c>, as a frozen class does.</param>

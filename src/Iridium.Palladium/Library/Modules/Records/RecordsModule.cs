@@ -80,7 +80,7 @@ internal static class RecordsModule
         if (call[0].Ref is not InstanceObject instance) return false;
         ReadOnlySpan<Value> names = call.Object<TupleObject>(1).Items;
         ReadOnlySpan<Value> values = call.Object<TupleObject>(2).Items;
-        call.Work(ArgumentBinder.WorkFor(names));
+        call.Work(names.Length + ArgumentBinder.WorkFor(names));
         foreach (Value name in names)
             if (!PlainAttributes.CanSet(call.Machine, instance.Class, name.String!, isRaw: call[3].Bits != 0)) return false;
         for (int index = 0; index < names.Length; index++)
