@@ -22,17 +22,10 @@ internal sealed class NameMap(int capacity = 8)
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool TryGet(string name, out Value value)
     {
-        (string? Name, Value Value)[] entries = _entries;
-        for (int place = Hash(name), end = place + MaxProbes; place < end; place++)
-        {
-            ref (string? Name, Value Value) entry = ref entries[place & (entries.Length - 1)];
-            if (entry.Name is null) break;
-            if (entry.Name != name) continue;
-            value = entry.Value;
-            return true;
-        }
-        value = default;
-        return false;
+        int start = Hash(name);
+        ref (string? Name, Value Value) entry = ref _entries[start & (_entries.Length - 1)];
+        value = entry.Value;
+        return ReferenceEquals(entry.Name, name) || entry.Name is not null && TryProbe(name, start, out value);
     }
 
     /// <summary>Adds a name that is absent, unless too many others have the same hash.</summary>
@@ -48,6 +41,23 @@ internal sealed class NameMap(int capacity = 8)
             return true;
         }
         IsIncomplete = true;
+        return false;
+    }
+
+    /// <summary>Looks for the same object first, because comparing names that collide can take ten times as long.</summary>
+    private bool TryProbe(string name, int start, out Value value)
+    {
+        (string? Name, Value Value)[] entries = _entries;
+        (int mask, int end) = (entries.Length - 1, start);
+        while (end < start + MaxProbes && entries[end & mask].Name is { } known && !ReferenceEquals(known, name)) end++;
+        int place = end < start + MaxProbes && entries[end & mask].Name is not null ? end : start;
+        for (; place < start + MaxProbes && entries[place & mask].Name is { } known; place++)
+        {
+            if (known.Length != name.Length || known.Length > 0 && known[^1] != name[^1] || known != name) continue;
+            value = entries[place & mask].Value;
+            return true;
+        }
+        value = default;
         return false;
     }
 

@@ -133,15 +133,16 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>Lets SETATTR store into the instance's slot, if the class has no say in the assignment.</summary>
-    private void CacheAssignment(Op* op, Shape shape, string name)
+    /// <returns>The new cache, or null.</returns>
+    private InlineCache? CacheAssignment(Op* op, Shape shape, string name)
     {
         ClassObject type = shape.Class;
-        if (shape.IsOpen || type.WorkToFind(name) > 0 || FastPaths.CacheOf(this, op->E).For(shape) is not null) return;
+        if (shape.IsOpen || type.WorkToFind(name) > 0 || FastPaths.CacheOf(this, op->E).For(shape) is not null) return null;
         if (!IsCheapToBind(FindMember(type, name)) || IsInterceptedByClass(type, name) || !type.Allows(name) || !shape.HasRoomFor(name)
             || name is "__class__" or "__dict__" || FindOverride(type, "__setattr__").IsBound)
-            return;
+            return null;
         int slot = shape.Find(name);
-        Remember(op, new InlineCache { Shape = shape, Slot = slot >= 0 ? slot : shape.Count, After = slot >= 0 ? shape : shape.With(name, Meter) });
+        return Remember(op, new InlineCache { Shape = shape, Slot = slot >= 0 ? slot : shape.Count, After = slot >= 0 ? shape : shape.With(name, Meter) });
     }
 
     /// <summary>PRELUDE. What a name refers to never changes.</summary>

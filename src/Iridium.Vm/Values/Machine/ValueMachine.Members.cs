@@ -56,10 +56,15 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Finds a member in the MRO, starting at the given index.</summary>
     private Value FindFromMroIndex(ClassObject type, string name, int place)
     {
+        // A program can make every cache miss, and then pays one unit of fuel for this whole search.
+        long hash = PlainData.HashString(name, Meter.Seed);
         foreach (ClassObject one in type.Mro.AsSpan(place))
         {
-            if (one.IsBuiltIn ? Library.Members.TryGetValue(one, out var members) && members.TryGetValue(name, out Value member)
-                : (member = one.Attributes!.Get(name)).IsBound)
+            if (!one.IsBuiltIn && one.Attributes is { } own)
+            {
+                if ((own.Seed == Meter.Seed ? own.Find(name, hash) : own.Find(name)) is >= 0 and var index) return own.ItemAt(index);
+            }
+            else if (_index.Find(one, name).IsBound && Library.Members.TryGetValue(one, out var members) && members.TryGetValue(name, out Value member))
                 return member;
         }
         return default;

@@ -101,7 +101,11 @@ public sealed unsafe partial class ValueMachine
     {
         Value target = Register(op->A);
         string name = NameOf(op);
-        if (target.Ref is InstanceObject instance) CacheAssignment(op, instance.Shape, name);
+        if (target.Ref is InstanceObject instance && CacheAssignment(op, instance.Shape, name) is { } cache && cache.Slot < instance.Slots.Length)
+        {
+            (instance.Shape, instance.Slots[cache.Slot]) = (cache.After!, Register(op->B));
+            return Complete(ReturnKind.Discard, Value.None);
+        }
         return Complete(ReturnKind.Discard, SetAttribute(target, name, Register(op->B)));
     }
 

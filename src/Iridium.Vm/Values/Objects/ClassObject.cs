@@ -177,7 +177,8 @@ internal sealed class ClassObject : HeapObject
     /// <summary>Caches a lookup. The cache is not metered, so it holds only a few short names.</summary>
     internal Value Cache(string name, Value member)
     {
-        if ((_found ??= new NameMap()).Count < 256 && name.Length < 64) _found.TryAdd(name, member);
+        // A full cache starts again, because one instruction can look the same name up several times.
+        if (name.Length < 64 && (_found is not { Count: < 256 } || !_found.TryAdd(name, member))) (_found = new NameMap()).TryAdd(name, member);
         return member;
     }
 

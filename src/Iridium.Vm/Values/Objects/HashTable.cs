@@ -91,10 +91,12 @@ internal abstract partial class HashTable : HeapObject
     public bool Contains(string key) => Find(key) >= 0;
 
     /// <summary>Returns the index of a string key, or -1.</summary>
-    public int Find(string key)
+    public int Find(string key) => FindSame(key) is >= -1 and var same ? same : Find(key, PlainData.HashString(key, _seed));
+
+    /// <summary>The same for a key that has been hashed with <see cref="Seed"/>.</summary>
+    internal int Find(string key, long keyHash)
     {
-        if (FindSame(key) is >= -1 and var same) return same;
-        int hash = Fold(PlainData.HashString(key, _seed));
+        int hash = Fold(keyHash);
         if (_buckets is null)
         {
             int found = Scan(0, hash);
