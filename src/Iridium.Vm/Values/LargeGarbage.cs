@@ -17,6 +17,9 @@ internal static class LargeGarbage
     /// <summary>How much more than after the latest full collection may survive the partial ones.</summary>
     private const long MaxPromotedBytes = 24 << 20;
 
+    /// <summary>A smaller heap, garbage included, is left to .NET: forced collections cost programs with big lists a tenth of their time.</summary>
+    private const long MinHeapBytes = 104 << 20;
+
     /// <summary>A larger heap belongs to a busy host. A blocking collection would stall it, and the garbage matters less.</summary>
     private const long MaxLiveBytes = 256 << 20;
 
@@ -38,21 +41,23 @@ internal static class LargeGarbage
     /// <summary>Called before a large allocation.</summary>
     public static void Expect(long bytes)
     {
-        if (bytes < MinBytes || Interlocked.Add(ref _allocated, bytes) <= Allowance) return;
+        if (bytes < MinBytes || Interlocked.Add(ref _allocated, bytes) <= Allowance || IsHeapSmall(bytes)) return;
         lock (Gate)
         {
             _allocated = bytes;
-            CollectIfSmall();
+            CollectUnlessBusy();
         }
     }
 
     /// <summary>Called whenever a program has allocated as much as its limit had room for.</summary>
     public static void CheckPromoted()
     {
-        if (!HasPromotedTooMuch()) return;
+        if (IsHeapSmall(0) || !HasPromotedTooMuch()) return;
         lock (Gate)
-            if (HasPromotedTooMuch()) CollectIfSmall();
+            if (HasPromotedTooMuch()) CollectUnlessBusy();
     }
+
+    private static bool IsHeapSmall(long added) => GC.GetTotalMemory(forceFullCollection: false) + GC.GetGCMemoryInfo().FragmentedBytes + added < MinHeapBytes;
 
     private static bool HasPromotedTooMuch() => LiveBytes(GC.GetGCMemoryInfo()) - LiveBytes(LatestFullCollection()) > MaxPromotedBytes;
 
@@ -62,7 +67,7 @@ internal static class LargeGarbage
         return blocking.Index > background.Index ? blocking : background;
     }
 
-    private static void CollectIfSmall()
+    private static void CollectUnlessBusy()
     {
         if (LiveBytes(GC.GetGCMemoryInfo()) >= MaxLiveBytes) return;
         long started = Now;

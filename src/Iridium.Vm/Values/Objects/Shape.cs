@@ -25,7 +25,7 @@ internal sealed class Shape
     private readonly string?[] _names = [];
 
     /// <summary>The hashes of <see cref="_names"/>, if there can be more than <see cref="MaxCompared"/>. It is shared in the same way.</summary>
-    private readonly int[]? _hashes;
+    private readonly byte[]? _hashes;
 
     /// <summary>Most shapes have one successor, and a dictionary would be several times their size.</summary>
     private Shape? _firstNext;
@@ -47,7 +47,7 @@ internal sealed class Shape
         {
             _names = new string?[Math.Max(4, System.Numerics.BitOperations.RoundUpToPowerOf2((uint)Count))];
             Array.Copy(parent._names, _names, parent.Count);
-            _hashes = _names.Length > MaxCompared ? new int[_names.Length] : null;
+            _hashes = _names.Length > MaxCompared ? new byte[_names.Length] : null;
             for (int slot = 0; _hashes is not null && slot < parent.Count; slot++) _hashes[slot] = parent._hashes?[slot] ?? HashOf(_names[slot]!);
         }
         _hashes?[parent.Count] = HashOf(name);
@@ -97,11 +97,11 @@ internal sealed class Shape
         return _firstNext is null ? _firstNext = next : (_next ??= [])[name] = next;
     }
 
-    private static int HashOf(string name) => (int)PlainData.HashString(name, Seed);
+    private static byte HashOf(string name) => (byte)PlainData.HashString(name, Seed);
 
     private int FindByHash(string name)
     {
-        int hash = HashOf(name), slot = Count;
+        (byte hash, int slot) = (HashOf(name), Count);
         while ((slot = _hashes.AsSpan(0, slot).LastIndexOf(hash)) >= 0)
             if (_names[slot] == name) break;
         return slot;
