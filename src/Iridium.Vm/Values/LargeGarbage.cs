@@ -9,8 +9,8 @@ namespace Iridium.Vm.Values;
 /// </summary>
 internal static class LargeGarbage
 {
-    /// <summary>Smaller objects are left to .NET.</summary>
-    private const int MinBytes = 128 << 10;
+    /// <summary>.NET treats an object of 85,000 bytes as large, and doubling an array is charged for half of it.</summary>
+    private const int MinBytes = 40_000;
 
     private const long Allowance = 40 << 20;
 

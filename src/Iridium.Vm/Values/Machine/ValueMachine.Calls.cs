@@ -304,6 +304,8 @@ public sealed unsafe partial class ValueMachine
         // Registers are not counted with the heap, so they get half as much again.
         long max = Math.Min(MaxStack, Meter.Limit / 2 / Unsafe.SizeOf<Value>());
         if (top > max) throw new MemoryLimitException();
-        Array.Resize(ref Stack, (int)Math.Clamp(Math.Max(8 * InitialStack, 2L * (Stack.Length - Margin)), top, max) + Margin);
+        int length = (int)Math.Clamp(Math.Max(8 * InitialStack, 2L * (Stack.Length - Margin)), top, max) + Margin;
+        LargeGarbage.Expect((long)length * Unsafe.SizeOf<Value>());
+        Array.Resize(ref Stack, length);
     }
 }
