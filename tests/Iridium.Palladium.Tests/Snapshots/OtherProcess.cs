@@ -62,6 +62,11 @@ public sealed class OtherProcess : IDisposable
             Sweep.NativeSweepTests.SweepFully(int.Parse(part), int.Parse(parts), margin is [var given] ? int.Parse(given) : 1);
             return;
         }
+        if (arguments is ["growth"])
+        {
+            Console.WriteLine(Hostile.HostGrowthTests.MeasureGrowth());
+            return;
+        }
         using var from = new BinaryReader(new BufferedStream(Console.OpenStandardInput()));
         using var to = new BinaryWriter(new BufferedStream(Console.OpenStandardOutput()));
         for (VerifiedImage? image = null; ; to.Flush())
