@@ -231,7 +231,7 @@ internal static unsafe partial class ValueInterpreter
 
                 case (byte)Opcode.Iter:
                     if (op->C != 0) goto Slow;
-                    result = new Value(Iterate(machine, At(ref r, op->B)), 0);
+                    result = new Value(Iterate(machine, At(ref r, op->B), isForLoop: op->E != 0), 0);
                     goto Result;
                 case Special.NextPair:
                     if (!NextPair(machine, At(ref r, op->B).Ref, ref At(ref r, op[1].A))) goto case (byte)Opcode.Next;
@@ -241,7 +241,7 @@ internal static unsafe partial class ValueInterpreter
                     if (At(ref r, op->B).Ref is IteratorObject iterator)
                     {
                         result = NextItem(iterator);
-                        if (result.Ref is null && iterator.TryEnd()) goto Jump;
+                        if (result.Ref is null && TryEnd(machine, iterator)) goto Jump;
                         goto Result;
                     }
                     if (At(ref r, op->B).Ref is not GeneratorObject generator || !machine.TryResume(generator, op, budget)) goto Slow;

@@ -84,6 +84,8 @@ def truth(a): return not a, 1 if a else 2, a is None, a or 5
 def item(a, b): return a[b], a[0], a[-1]
 def member(a, b): return a in b, a not in b
 def unpack(a): return [y for x, y in a]
+def parts(a): return [(a[i:j], a[i:j:-1]) for i in (None, -9, -2, 0, 1, 3) for j in (None, -9, -1, 0, 2, 9)]
+def loops(a): return [[(x, y, len([z for z in a])) for y in a] for x in a], [next(rest, None) for rest in [iter(a)] for _ in rest]
 def attribute(a): return a.inverse, a.amount
 def call(f, a): return f(a), f(a, 3)
 def named(f, a): return f(a, unit="USD"), f(note=1, amount=a)
@@ -110,6 +112,8 @@ check(item, ([1, 2], 1), ([1, 2], -3), ((1, 2), -2), ("ab", 1), ({0: 1, -1: 2, (
 check(member, (1, [0, 1]), (NAN, [NAN]), (Point(1, 2), {(1, 2)}), (Color.RED, {Color.GREEN: 1, Color.RED: 2}), (2, Money(2)), (0, Money(2)), ("x", Money(2)), (1, 1))
 check(store, ([1, 2], -1), ([1], 1), ({}, "a"), (dict.fromkeys(range(16)), 16), ({1: 0}, 1.0), ({}, []), ({(1, 2): 0}, (True, 2)))
 check(unpack, ([(1, 2), [3, 4], "ab"],), ({(1, 2): 0},), ({1: 2}.items(),), (deque([(1, 2)]),), ([(1, 2, 3)],), (range(2),))
+check(parts, ("abc",), ([1, 2.5, "c"],), ((1, 2, 3, 4),), ((),), ("a\U0001F600",))
+check(loops, ([1, 2],), ((1, 2),), ("ab",), (range(2),), ({1: 2, 3: 4}.items(),), ({1},), ([],))
 check(attribute, (Money(2),), (Money(0),), (Debt(4),), (Order(1),))
 check(call, (Money, 1), (Money, 13), (Money(2).scale, 1), (Order, 2), (Order, 0), (lambda *all, **more: (all, more), 1), (round, 1.5), (range, 1), (Point, 1), (None, 1))
 check(named, (Money, 1), (Debt, 13), (lambda amount, unit=0, note=0: (amount, unit, note), 2), (Order, 1), (dict, ()))

@@ -108,6 +108,7 @@ internal sealed unsafe partial class BodyCompiler
                 {
                     Load(Argument.Machine);
                     LoadValue(op->B);
+                    Load(op->E);
                     SetCreated(nameof(FastPaths.Iterate), otherwise);
                 });
             case Opcode.Format when op->D == 0 && op->C == Op.NoRegister:
@@ -216,7 +217,7 @@ internal sealed unsafe partial class BodyCompiler
             SetFromPlace(op->A);
             Go(Entry(index + 1));
         });
-        WriteCase(seen, Seen.Instance | Seen.Other, otherwise =>
+        WriteCase(seen, seen.HasFlag(Seen.Instance) ? Seen.Polymorphic | Seen.Other : Seen.Other, otherwise =>
         {
             Load(Argument.Machine);
             Load(_other);
@@ -258,12 +259,15 @@ internal sealed unsafe partial class BodyCompiler
             Load(Argument.Machine, Field<ValueMachine>(nameof(ValueMachine.StringShape)));
             LoadMethod(otherwise);
         });
-        Load(Argument.Machine);
-        Load(_other);
-        LoadValue(op->B);
-        Address(op->A);
-        CallFastPath(nameof(FastPaths.LoadCached));
-        Emit(OpCodes.Brtrue, Entry(index + 1));
+        WriteCase(seen, Seen.Polymorphic | Seen.Other, otherwise =>
+        {
+            Load(Argument.Machine);
+            Load(_other);
+            LoadValue(op->B);
+            Address(op->A);
+            Require(nameof(FastPaths.LoadCached), otherwise);
+            Go(Entry(index + 1));
+        });
         WriteOtherwise(index, seen);
 
         void LoadMethod(Label otherwise)
@@ -398,8 +402,9 @@ internal sealed unsafe partial class BodyCompiler
             SetResult(op->A, hasNone);
             Go(Entry(index + 1));
             Mark(hasNone);
+            Load(Argument.Machine);
             Load(_object);
-            Call(typeof(IteratorObject), nameof(IteratorObject.TryEnd));
+            CallFastPath(nameof(FastPaths.TryEnd));
             Emit(OpCodes.Brtrue, ended);
         });
         if (seen.HasFlag(Seen.Other))

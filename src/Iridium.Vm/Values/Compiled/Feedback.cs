@@ -44,7 +44,10 @@ internal enum Seen
     /// <summary>The left operand is the <see cref="RunningTotal"/> of a sum.</summary>
     Total = 1 << 22,
 
-    Everything = (1 << 23) - 1,
+    /// <summary>A member has been found in another inline cache than the instruction's first.</summary>
+    Polymorphic = 1 << 23,
+
+    Everything = (1 << 24) - 1,
 }
 
 /// <summary>The type feedback of one instruction. It is only a hint, so machines on several threads update it without a lock.</summary>
@@ -107,9 +110,11 @@ internal unsafe struct Feedback
         Value target = machine.Register(op->B);
         if (FastPaths.ShapeOf(machine, target) is not { } shape) return Seen.Other;
         // The first execution creates the cache.
-        if (FastPaths.CacheOf(machine, op->E).For(shape) is not { } cache) return 0;
-        if (op->Plain != Opcode.Getattr) return cache.MethodShape is null ? Seen.Other : target.Ref is string ? Seen.String : Seen.Receiver;
-        return cache.Place == MemberPlace.Slot ? Seen.Instance : cache.Getter is null ? Seen.Other : Seen.Property;
+        InlineCache first = FastPaths.CacheOf(machine, op->E);
+        if (first.For(shape) is not { } cache) return 0;
+        return (cache == first ? 0 : Seen.Polymorphic) | (op->Plain == Opcode.Getattr
+            ? cache.Place == MemberPlace.Slot ? Seen.Instance : cache.Getter is null ? Seen.Other : Seen.Property
+            : cache.MethodShape is null ? Seen.Other : target.Ref is string ? Seen.String : Seen.Receiver);
     }
 
     private Seen OfCall(ValueMachine machine, Op* op)

@@ -99,25 +99,40 @@ internal static unsafe partial class FastPaths
 
     /// <summary>SLICE and GETITEM. The slice object is charged for but never allocated.</summary>
     public static Value SliceItem(ValueMachine machine, Value source, ref Value bounds) =>
-        Unsafe.Add(ref bounds, 2).IsNone ? Slice(machine, source, bounds, Unsafe.Add(ref bounds, 1), ValueMachine.IteratorBytes) : default;
+        Slice(machine, source, bounds, Unsafe.Add(ref bounds, 1), Unsafe.Add(ref bounds, 2), ValueMachine.IteratorBytes);
 
-    /// <summary>Takes a slice of a string or a list, if the result is small enough to cost no fuel.</summary>
-    public static Value Slice(ValueMachine machine, Value source, Value from, Value to, long extraBytes)
+    /// <summary>Takes a slice of a string, list or tuple, if the step is None or -1 and the result is small enough to cost no fuel.</summary>
+    public static Value Slice(ValueMachine machine, Value source, Value from, Value to, Value step, long extraBytes)
     {
         const int MaxBytes = 500;
+        bool isReversed = step is { IsInteger: true, Bits: -1 };
+        if (!(from.IsInteger || from.IsNone) || !(to.IsInteger || to.IsNone) || !(isReversed || step.IsNone)) return default;
         var text = source.Ref as string;
-        var list = source.Ref as ListObject;
-        if (!(from.IsInteger || from.IsNone) || !(to.IsInteger || to.IsNone)) return default;
-        if (text is null ? list?.Shape != machine.ListShape : !machine.Meter.CodePoints.IsSimple(text)) return default;
-        int length = text?.Length ?? list!.Length;
-        int start = from.IsNone ? 0 : Bound(from.Bits, length), count = Math.Max(0, (to.IsNone ? length : Bound(to.Bits, length)) - start);
-        long bytes = text is null ? ListObject.BytesFor(count) : count <= 1 || count == length ? 0 : ValueMachine.StringBytes(count);
+        ReadOnlySpan<Value> items = default;
+        if (source.Ref is ListObject list && list.Shape == machine.ListShape) items = list.Items;
+        else if (source.Ref is TupleObject tuple && tuple.Shape == machine.TupleShape) items = tuple.Items;
+        else if (text is null || !machine.Meter.CodePoints.IsSimple(text)) return default;
+        int length = text?.Length ?? items.Length;
+        // The same items in their own order: from `start` on, and before `end`.
+        (Value first, Value last, int shift) = isReversed ? (to, from, 1) : (from, to, 0);
+        int start = first.IsNone ? 0 : Bound(first.Bits, length, shift), count = Math.Max(0, (last.IsNone ? length : Bound(last.Bits, length, shift)) - start);
+        if (count == length && !isReversed && source.Ref is not ListObject) return machine.Meter.TryTakeFreely(extraBytes) ? source : default;
+        long bytes = text is not null ? count <= 1 ? 0 : ValueMachine.StringBytes(count) : source.Ref is ListObject ? ListObject.BytesFor(count) : TupleObject.BytesFor(count);
         if (bytes > MaxBytes || !machine.Meter.HasRoom(bytes + extraBytes)) return default;
         machine.Meter.TakeFromRoom(bytes + extraBytes);
-        if (text is null) return new ListObject(ToArray(list!.Items.Slice(start, count)));
-        return count == 1 ? CodePoints.Of(text[start]) : text.Substring(start, count);
+        if (text is not null) return count == 1 ? CodePoints.Of(text[start]) : isReversed ? Reverse(text.AsSpan(start, count)) : text.Substring(start, count);
+        if (source.Ref is TupleObject && !isReversed) return count == 0 ? TupleObject.Empty : new TupleObject(items.Slice(start, count));
+        var copy = new Value[count];
+        for (int index = 0; index < count; index++) Initialize(ref copy[isReversed ? count - 1 - index : index], items[start + index]);
+        return source.Ref is ListObject ? new ListObject(copy) : new TupleObject(copy);
 
-        static int Bound(long index, int length) => (int)Math.Clamp(index < 0 ? index + length : index, 0, length);
+        static int Bound(long index, int length, int shift) => (int)Math.Clamp(index < 0 ? index + length : index, -shift, length - shift) + shift;
+
+        static string Reverse(ReadOnlySpan<char> part) => string.Create(part.Length, part, static (reversed, part) =>
+        {
+            part.CopyTo(reversed);
+            reversed.Reverse();
+        });
     }
 
     public static ListObject? NewList(ValueMachine machine, ref Value first, int count) =>
@@ -131,14 +146,29 @@ internal static unsafe partial class FastPaths
     public static CellObject? NewCell(ValueMachine machine, Value content) => machine.Meter.TryTakeFreely(ValueMachine.IteratorBytes) ? new CellObject(content) : null;
 
     /// <summary>ITER over built-in data or a generator.</summary>
-    public static HeapObject? Iterate(ValueMachine machine, Value source)
+    /// <param name="isForLoop">Whether only a loop's NEXT will see the iterator, so that it can be used again once it has ended.</param>
+    public static HeapObject? Iterate(ValueMachine machine, Value source, bool isForLoop)
     {
-        if (source.Ref is ListObject list && list.Shape == machine.ListShape) return machine.Meter.TryTakeFreely(ValueMachine.IteratorBytes) ? new IteratorObject(list) : null;
-        if (source.Ref is IteratorObject iterator) return iterator;
-        if (source.Ref is GeneratorObject generator) return generator.Class == Classes.Generator ? generator : null;
-        if (source.Object is { Class.IsBuiltIn: false } || !machine.Meter.HasRoom(ValueMachine.IteratorBytes) || IteratorObject.Over(source) is not { } created) return null;
-        machine.Meter.TakeFromRoom(ValueMachine.IteratorBytes);
-        return created;
+        IteratorKind kind = IteratorKind.List;
+        if (source.Ref is not ListObject list || list.Shape != machine.ListShape)
+        {
+            if (source.Ref is IteratorObject iterator) return iterator;
+            if (source.Ref is GeneratorObject generator) return generator.Class == Classes.Generator ? generator : null;
+            if (source.Object is { Class.IsBuiltIn: false } || !IteratorObject.TryClassify(ref source, out kind)) return null;
+        }
+        if (!machine.Meter.TryTakeFreely(ValueMachine.IteratorBytes)) return null;
+        if (!isForLoop || machine.SpareIterator is not { } spare) return new IteratorObject(kind, source) { IsReusable = isForLoop };
+        machine.SpareIterator = null;
+        spare.Start(kind, source);
+        return spare;
+    }
+
+    /// <summary>NEXT at the end of built-in data.</summary>
+    public static bool TryEnd(ValueMachine machine, IteratorObject iterator)
+    {
+        if (!iterator.TryEnd()) return false;
+        if (iterator.IsReusable) machine.SpareIterator = iterator;
+        return true;
     }
 
     /// <summary>NEXT and UNPACK into two registers. The intermediate tuple is charged for but never allocated.</summary>

@@ -32,6 +32,6 @@ internal struct Op
     /// <summary>Operand D. For a jump target, the distance in bytes of decoded operations.</summary>
     public int D;
 
-    /// <summary>For a member lookup, the index of its inline cache.</summary>
+    /// <summary>For a member lookup, the index of its inline cache. For an ITER, 1 if only a loop sees its result.</summary>
     public int E;
 }

@@ -70,6 +70,9 @@ internal static class Specializer
                 case Opcode.Int:
                     Load(ref op, op.D);
                     break;
+                case Opcode.Iter:
+                    op.E = live is not null && FeedsLoop(ops, index, live) ? 1 : 0;
+                    break;
                 case Opcode.Next:
                     LoopBodies.Classify(ops, index);
                     break;
@@ -80,6 +83,20 @@ internal static class Specializer
             }
             if (live is not null) op.Code = Fuse(ops[index..], live.AsSpan(index)) ?? op.Code;
         }
+    }
+
+    /// <summary>Whether the result of an ITER goes to a loop that follows, and is dead when that ends. A comprehension first creates its collection.</summary>
+    private static bool FeedsLoop(ReadOnlySpan<Op> ops, int index, RegisterSet[] live)
+    {
+        const int MaxDistance = 8;
+        ushort iterator = ops[index].A;
+        for (int next = index + 1; next < ops.Length && next <= index + MaxDistance; next++)
+        {
+            Op op = ops[next];
+            if (op.Plain == Opcode.Next) return op.B == iterator && !IsLiveAt(live, next + op.D / Op.Bytes, iterator);
+            if (op.Plain != Opcode.Unbind && op is not { Plain: Opcode.List or Opcode.Set or Opcode.Dict, D: 0 }) break;
+        }
+        return false;
     }
 
     private static void Load(ref Op op, Value constant)

@@ -23,7 +23,7 @@ public sealed unsafe partial class ValueMachine
     {
         Value from = Register(op->B);
         Value key = Register(op->C);
-        if (key.Ref is SliceObject { Step.IsNone: true } slice && FastPaths.Slice(this, from, slice.Start, slice.Stop, 0) is { IsBound: true } part)
+        if (key.Ref is SliceObject slice && FastPaths.Slice(this, from, slice.Start, slice.Stop, slice.Step, 0) is { IsBound: true } part)
             return Finish(ReturnKind.Store, part);
         bool isPlain = from.Ref is string || from.Object is { Class.IsBuiltIn: true };
         if (isPlain && key.IsIntegral)

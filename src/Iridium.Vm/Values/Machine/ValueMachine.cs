@@ -33,6 +33,9 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     internal int PlainFrames = 32;
 
+    /// <summary>The iterator of a loop that has ended, for the next loop. Iterators are among the most frequent allocations.</summary>
+    internal IteratorObject? SpareIterator;
+
     internal Frame[] Frames;
     internal Value[] Globals;
     internal Value[] Constants;

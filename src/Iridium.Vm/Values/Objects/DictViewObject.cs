@@ -100,9 +100,7 @@ internal sealed class DictViewObject : LibraryObject
         return true;
     }
 
-    public IteratorObject Iterate(bool reversed = false)
-    {
-        IteratorKind kind = Class == Keys ? IteratorKind.Keys : Class == Values ? IteratorKind.Items : IteratorKind.Pairs;
-        return new IteratorObject(reversed ? kind - IteratorKind.Keys + IteratorKind.ReversedKeys : kind, Dict);
-    }
+    internal IteratorKind Kind => Class == Keys ? IteratorKind.Keys : Class == Values ? IteratorKind.Items : IteratorKind.Pairs;
+
+    public IteratorObject Iterate(bool reversed = false) => new(reversed ? Kind - IteratorKind.Keys + IteratorKind.ReversedKeys : Kind, Dict);
 }

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Iridium.Vm.Values;
 
 /// <summary>The kind of collection that an <see cref="IteratorObject"/> iterates over.</summary>
@@ -40,24 +42,14 @@ internal sealed class IteratorObject : HeapObject
 
     private static readonly Shape[] Shapes = [.. Types.Select(type => type.EmptyShape)];
 
-    private static readonly Shape OfList = Shapes[(int)IteratorKind.List];
-
     /// <summary>Creates an iterator.</summary>
     /// <param name="kind">The kind of collection.</param>
     /// <param name="source">The collection.</param>
     public IteratorObject(IteratorKind kind, Value source)
-        : base(Shapes[(int)kind])
-    {
-        Kind = kind;
-        Source = source;
-        if (source.Table is { } table) Expected = table.Count;
-        if (source.Ref is RangeObject range) (Position, Expected, Step) = (range.Start, range.Count, range.Step);
-        if (kind >= IteratorKind.ReversedList) Position = source.String?.Length ?? source.Table?.End ?? Math.Max(0, source.Object?.PlainLength ?? 0);
-    }
+        : base(Shapes[(int)kind]) => Start(kind, source);
 
-    /// <summary>The most frequent iterator needs none of the other constructor's tests.</summary>
-    public IteratorObject(ListObject list)
-        : base(OfList) => Source = list;
+    /// <summary>Whether no program can hold a reference to the iterator. A restored one never says so, which only costs an allocation.</summary>
+    internal bool IsReusable;
 
     public IteratorKind Kind;
 
@@ -65,19 +57,41 @@ internal sealed class IteratorObject : HeapObject
     public Value Source;
 
     /// <summary>Creates an iterator over built-in data, or returns null for any other value.</summary>
-    public static IteratorObject? Over(Value value) => value.Ref switch
+    public static IteratorObject? Over(Value value) => TryClassify(ref value, out IteratorKind kind) ? new IteratorObject(kind, value) : null;
+
+    /// <summary>Finds out how to iterate over built-in data. A view is replaced by its dict.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal static bool TryClassify(ref Value source, out IteratorKind kind)
     {
-        ListObject list => new IteratorObject(list),
-        TupleObject => new IteratorObject(IteratorKind.Tuple, value),
-        string => new IteratorObject(IteratorKind.String, value),
-        DictObject => new IteratorObject(IteratorKind.Keys, value),
-        SetObject => new IteratorObject(IteratorKind.Members, value),
-        RangeObject => new IteratorObject(IteratorKind.Range, value),
-        BytesObject => new IteratorObject(IteratorKind.Bytes, value),
-        ByteArrayObject => new IteratorObject(IteratorKind.ByteArray, value),
-        DictViewObject view => view.Iterate(),
-        _ => null,
-    };
+        const IteratorKind None = (IteratorKind)byte.MaxValue;
+        kind = source.Ref switch
+        {
+            ListObject => IteratorKind.List,
+            RangeObject => IteratorKind.Range,
+            TupleObject => IteratorKind.Tuple,
+            string => IteratorKind.String,
+            DictViewObject view => view.Kind,
+            DictObject => IteratorKind.Keys,
+            SetObject => IteratorKind.Members,
+            BytesObject => IteratorKind.Bytes,
+            ByteArrayObject => IteratorKind.ByteArray,
+            _ => None,
+        };
+        if (source.Ref is DictViewObject { Dict: var dict }) source = dict;
+        return kind != None;
+    }
+
+    /// <summary>Positions the iterator before the first item of a collection.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal void Start(IteratorKind kind, Value source)
+    {
+        if (kind != Kind) Shape = Shapes[(int)kind];
+        (Kind, Source, Position, Expected, Step) = (kind, source, 0, 0, 0);
+        if (kind <= IteratorKind.String) return;
+        if (source.Table is { } table) Expected = table.Count;
+        if (source.Ref is RangeObject range) (Position, Expected, Step) = (range.Start, range.Count, range.Step);
+        if (kind >= IteratorKind.ReversedList) Position = source.String?.Length ?? source.Table?.End ?? Math.Max(0, source.Object?.PlainLength ?? 0);
+    }
 
     /// <summary>Gets the next item and charges for anything it allocates. Returns false at the end.</summary>
     /// <exception cref="ProgramError">RuntimeError: a dict or set changed size during iteration.</exception>
