@@ -75,7 +75,7 @@ internal static unsafe partial class FastPaths
     {
         ClassObject own = Classes.Of(value);
         ref Value wanted = ref Unsafe.Add(ref value, 1);
-        if (own.OverridesClass || own == Classes.Method || own.Mro.Length >= 16) return default;
+        if (own.OverridesClass || own == Classes.Method || own.WorkToFind("") > 0) return default;
         if (wanted.Ref == own) return true;
         ReadOnlySpan<Value> classes = wanted.Ref is TupleObject { Count: <= FreeArguments } several ? several.Items : new(ref wanted);
         foreach (Value one in classes)

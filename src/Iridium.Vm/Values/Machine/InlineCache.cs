@@ -86,6 +86,9 @@ internal sealed class InlineCache
     /// <summary>The number of caches that follow in the chain.</summary>
     public byte Successors;
 
+    /// <summary>Removes the result of the lookup, and keeps the cache in its chain.</summary>
+    public void Clear() => (SlotShape, MethodShape, After, Member, Owner, OwnName, Slot, Place) = (null, null, null, default, null, null, 0, MemberPlace.Unknown);
+
     /// <summary>The Python function behind a property, or null.</summary>
     public FunctionObject? Getter => Place == MemberPlace.Property ? Unsafe.As<PropertyObject>(Member.Ref!).Getter.Ref as FunctionObject : null;
 

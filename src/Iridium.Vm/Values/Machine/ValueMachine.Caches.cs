@@ -11,27 +11,31 @@ public sealed unsafe partial class ValueMachine
         if (FastPaths.ShapeOf(this, target) is not { } shape) return InlineCache.Empty;
         if (FastPaths.CacheOf(this, op->E).For(shape) is { } known) return known;
         string name = NameOf(op);
-        var cache = new InlineCache { Shape = shape };
+        InlineCache cache = NewCache(op, shape);
         if (name.Length < 64 && shape.Class.WorkToFind(name) == 0) Resolve(cache, target, name, op->Plain == Opcode.Special);
         if (cache.Place == MemberPlace.Slot) cache.SlotShape = shape;
         if (cache is { Place: MemberPlace.Method, OwnName: null }) cache.MethodShape = shape;
-        return Remember(op, cache);
+        return cache;
     }
 
-    private InlineCache Remember(Op* op, InlineCache cache)
+    /// <summary>Gives an instruction an empty cache. A miss is free, so one that has too many shapes reuses a cache and makes no garbage.</summary>
+    private InlineCache NewCache(Op* op, Shape? shape)
     {
         ref InlineCache[] page = ref Caches[op->E >> InlineCache.PageBits];
         if (page == InlineCache.EmptyPage) page = [.. page];
         ref InlineCache first = ref page[op->E & (page.Length - 1)];
-        if (first != InlineCache.Empty && first.Successors + 1 < InlineCache.MaxShapes)
-            (cache.Next, cache.Successors) = (first, (byte)(first.Successors + 1));
-        return first = cache;
+        if (first == InlineCache.Empty) first = new InlineCache();
+        else if (first.Successors + 1 < InlineCache.MaxShapes) first = new InlineCache { Next = first, Successors = (byte)(first.Successors + 1) };
+        else first.Clear();
+        first.Shape = shape;
+        return first;
     }
 
     private void Resolve(InlineCache cache, Value target, string name, bool isSpecial)
     {
         ClassObject type = cache.Shape!.Class;
-        Value member = FindMember(type, name);
+        ClassMember found = Locate(type, name);
+        Value member = found.Value;
         if (isSpecial)
         {
             if (member.Ref is FunctionObject or NativeFunction) (cache.Place, cache.Member) = (MemberPlace.Method, member);
@@ -42,21 +46,21 @@ public sealed unsafe partial class ValueMachine
         {
             case ClassObject @class:
                 if (@class.WorkToFind(name) == 0 && member.Ref is null or FunctionObject or NativeFunction)
-                    ResolveInClass(cache, @class, name, hasReceiver: false);
+                    ResolveInClass(cache, @class, Locate(@class, name), hasReceiver: false);
                 else if (type.IsBuiltIn && member.Ref is PropertyObject) (cache.Place, cache.Member) = (MemberPlace.Property, member);
                 break;
             case ModuleObject module:
                 if (type.IsBuiltIn && name is not ['_', ..]) ResolveInModule(cache, module, name);
                 break;
             case not SuperObject:
-                ResolveInObject(cache, target, name, member);
+                ResolveInObject(cache, target, name, found);
                 break;
         }
     }
 
-    private void ResolveInObject(InlineCache cache, Value target, string name, Value member)
+    private void ResolveInObject(InlineCache cache, Value target, string name, ClassMember found)
     {
-        Shape shape = cache.Shape!;
+        (Shape shape, Value member) = (cache.Shape!, found.Value);
         if (IsData(member))
         {
             cache.Member = member;
@@ -72,15 +76,15 @@ public sealed unsafe partial class ValueMachine
             return;
         }
         cache.Place = MemberPlace.Own;
-        ResolveInClass(cache, shape.Class, name, hasReceiver: true);
+        ResolveInClass(cache, shape.Class, found, hasReceiver: true);
         // A record's items do not hide its methods from a call, and other built-in data has no attributes.
         bool isUnhidden = cache.Place == MemberPlace.Method && !shape.IsOpen && target.Ref is not (FunctionObject or ExceptionObject or MethodWrapper);
         if (!hasSlots && !isUnhidden) cache.OwnName = name;
     }
 
-    private void ResolveInClass(InlineCache cache, ClassObject type, string name, bool hasReceiver)
+    private void ResolveInClass(InlineCache cache, ClassObject type, ClassMember found, bool hasReceiver)
     {
-        Value member = FindMember(type, name);
+        Value member = found.Value;
         if (!member.IsBound || !IsCheapToBind(member)) return;
         if (member.Object is { Class.IsBuiltIn: false } && FindMember(member, "__get__").IsBound) return;
         switch (member.Ref)
@@ -100,8 +104,7 @@ public sealed unsafe partial class ValueMachine
                 (cache.Place, cache.Member) = (MemberPlace.Constant, member);
                 break;
             default:
-                ClassObject owner = Array.Find(type.Mro, one => one.IsBuiltIn ? _index.Find(one, name).IsBound : one.Attributes!.Contains(name))!;
-                if (!owner.IsBuiltIn) (cache.Place, cache.Owner, cache.Slot) = (MemberPlace.ClassEntry, owner, owner.Attributes!.Find(name));
+                if (found.Owner is not null) (cache.Place, cache.Owner, cache.Slot) = (MemberPlace.ClassEntry, found.Owner, found.Entry);
                 break;
         }
     }
@@ -137,12 +140,16 @@ public sealed unsafe partial class ValueMachine
     private InlineCache? CacheAssignment(Op* op, Shape shape, string name)
     {
         ClassObject type = shape.Class;
-        if (shape.IsOpen || type.WorkToFind(name) > 0 || FastPaths.CacheOf(this, op->E).For(shape) is not null) return null;
-        if (!IsCheapToBind(FindMember(type, name)) || IsInterceptedByClass(type, name) || !type.Allows(name) || !shape.HasRoomFor(name)
-            || name is "__class__" or "__dict__" || FindOverride(type, "__setattr__").IsBound)
+        if (FastPaths.CacheOf(this, op->E).For(shape) is { } known) return known;
+        if (shape.IsOpen || type.WorkToFind(name) > 0) return null;
+        Value member = Locate(type, name).Value;
+        if (!IsCheapToBind(member) || IsData(member) || FindMember(type, "__getattribute__").Ref is FunctionObject or InstanceObject || !type.Allows(name)
+            || !shape.HasRoomFor(name) || name is "__class__" or "__dict__" || FindOverride(type, "__setattr__").IsBound)
             return null;
         int slot = shape.Find(name);
-        return Remember(op, new InlineCache { Shape = shape, Slot = slot >= 0 ? slot : shape.Count, After = slot >= 0 ? shape : shape.With(name, Meter) });
+        InlineCache cache = NewCache(op, shape);
+        (cache.Slot, cache.After) = slot >= 0 ? (slot, shape) : (shape.Count, shape.With(name, Meter));
+        return cache;
     }
 
     /// <summary>PRELUDE. What a name refers to never changes.</summary>
@@ -150,7 +157,7 @@ public sealed unsafe partial class ValueMachine
     {
         string name = NameOf(op);
         Value member = HasPrelude(name) ? PreludeFunction(name) : BuiltIn(name);
-        if (FastPaths.CacheOf(this, op->E) == InlineCache.Empty) Remember(op, new InlineCache { Member = member });
+        if (FastPaths.CacheOf(this, op->E) == InlineCache.Empty) NewCache(op, null).Member = member;
         Register(op->A) = member;
         return true;
     }

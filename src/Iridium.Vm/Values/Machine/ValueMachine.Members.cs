@@ -54,18 +54,27 @@ public sealed unsafe partial class ValueMachine
             ? own : default;
 
     /// <summary>Finds a member in the MRO, starting at the given index.</summary>
-    private Value FindFromMroIndex(ClassObject type, string name, int place)
+    private Value FindFromMroIndex(ClassObject type, string name, int place) => Locate(type, name, place).Value;
+
+    /// <param name="Value">Unbound if there is no such member.</param>
+    /// <param name="Owner">The user-defined class that has the member, or null.</param>
+    /// <param name="Entry">The member's index in that class's dict.</param>
+    private readonly record struct ClassMember(Value Value, ClassObject? Owner = null, int Entry = 0);
+
+    /// <summary>Searches the MRO without the class's cache, which an instruction's cache makes redundant.</summary>
+    private ClassMember Locate(ClassObject type, string name, int place = 0)
     {
+        if (type.IsBuiltIn && place == 0) return new(_index.Find(type, name));
         // A program can make every cache miss, and then pays one unit of fuel for this whole search.
         long hash = PlainData.HashString(name, Meter.Seed);
         foreach (ClassObject one in type.Mro.AsSpan(place))
         {
             if (!one.IsBuiltIn && one.Attributes is { } own)
             {
-                if ((own.Seed == Meter.Seed ? own.Find(name, hash) : own.Find(name)) is >= 0 and var index) return own.ItemAt(index);
+                if ((own.Seed == Meter.Seed ? own.Find(name, hash) : own.Find(name)) is >= 0 and var index) return new(own.ItemAt(index), one, index);
             }
             else if (_index.Find(one, name).IsBound && Library.Members.TryGetValue(one, out var members) && members.TryGetValue(name, out Value member))
-                return member;
+                return new(member);
         }
         return default;
     }

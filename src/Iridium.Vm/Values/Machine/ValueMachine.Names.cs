@@ -106,6 +106,8 @@ public sealed unsafe partial class ValueMachine
             (instance.Shape, instance.Slots[cache.Slot]) = (cache.After!, Register(op->B));
             return Complete(ReturnKind.Discard, Value.None);
         }
+        // For the lookups in the class, which no instruction's cache saves.
+        Meter.Work(2);
         return Complete(ReturnKind.Discard, SetAttribute(target, name, Register(op->B)));
     }
 

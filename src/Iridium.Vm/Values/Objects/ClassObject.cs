@@ -194,7 +194,7 @@ internal sealed class ClassObject : HeapObject
     /// caches, so instructions do not cache a lookup that has a price.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal long WorkToFind(string name) => IsBuiltIn || Mro.Length < 16 && name.Length < 64 ? 0 : Mro.Length * (64L + name.Length) / 128;
+    internal long WorkToFind(string name) => IsBuiltIn || Mro.Length <= 10 && name.Length <= 40 ? 0 : Mro.Length * (64L + name.Length) / 128;
 
     /// <summary>Whether the class has a user-defined <c>__ne__</c>.</summary>
     internal bool DefinesUnequal => !IsBuiltIn && Has(ClassTraits.Inequality);
