@@ -79,9 +79,13 @@ internal sealed partial class FunctionCompiler
     /// <returns>The index of the constant with the keyword names, or -1.</returns>
     private int EvaluateArguments(ImmutableArray<Argument> arguments)
     {
-        foreach (Argument argument in arguments) Evaluate(argument.Value, Temporary());
-        Value[] names = [.. from argument in arguments where argument.Name is not null select (Value)argument.Name!];
-        return names.Length == 0 ? -1 : Image.Constant(new TupleObject(names));
+        var names = new List<Value>();
+        foreach (Argument argument in arguments)
+        {
+            Evaluate(argument.Value, Temporary());
+            if (argument.Name is not null) names.Add(argument.Name);
+        }
+        return names.Count == 0 ? -1 : Image.Constant(new TupleObject(names.ToArray()));
     }
 
     /// <summary>
@@ -100,7 +104,7 @@ internal sealed partial class FunctionCompiler
         Emit(Opcode.List, positional, positional, d: 0);
         if (arguments.All(argument => argument.Kind is ArgumentKind.Positional or ArgumentKind.Star)) LoadNone(named);
         else Emit(Opcode.Dict, named, named, d: 0);
-        Argument[] keywords = [.. arguments.Where(argument => argument.Kind is ArgumentKind.Keyword or ArgumentKind.DoubleStar)];
+        Argument[] keywords = [.. arguments.Where(IsNamed)];
         if (arguments.Length == keywords.Length + 1 && keywords.Any(keyword => keyword.Value is not Expression.Name)
             && arguments.Where(argument => argument.Kind == ArgumentKind.Star).ToArray() is [var only])
         {
@@ -122,7 +126,7 @@ internal sealed partial class FunctionCompiler
     {
         Argument? keywords = arguments is [.., { Kind: ArgumentKind.DoubleStar } last] && IsCollector(last.Value, NameUse.DoubleStar) ? last : null;
         ImmutableArray<Argument> others = keywords is null ? arguments : arguments[..^1];
-        if (others.Any(other => other.Kind is ArgumentKind.Keyword or ArgumentKind.DoubleStar)) return false;
+        if (others.Any(IsNamed)) return false;
         if (others is [{ Kind: ArgumentKind.Star } only] && IsCollector(only.Value, NameUse.Star)) Evaluate(only.Value, positional);
         else if (keywords is null) return false;
         else if (others.IsEmpty) LoadConstant(TupleObject.Empty, positional);
@@ -140,10 +144,12 @@ internal sealed partial class FunctionCompiler
         expression is Expression.Name name && _scope.Kind != ScopeKind.Class && _scope.Find(name.Id) is { IsDeclaredNonlocal: false } variable
         && (variable.Owner.UseOf(variable.Name) & (kind | NameUse.Bound)) == kind;
 
+    private static bool IsNamed(Argument argument) => argument.Kind is ArgumentKind.Keyword or ArgumentKind.DoubleStar;
+
     /// <summary>Adds arguments to a list and a dict. Positional ones, starred or not, are evaluated before keywords.</summary>
     private void AddUnpacked(ImmutableArray<Argument> arguments, int positional, int named)
     {
-        foreach (Argument argument in arguments.OrderBy(argument => argument.Kind is ArgumentKind.Keyword or ArgumentKind.DoubleStar))
+        foreach (Argument argument in arguments.Where(argument => !IsNamed(argument)).Concat(arguments.Where(IsNamed)))
         {
             int top = _top;
             int value = Operand(argument.Value);

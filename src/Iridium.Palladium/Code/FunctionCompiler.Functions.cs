@@ -150,11 +150,20 @@ internal sealed partial class FunctionCompiler
             Captures = frame.Captures,
             Documentation = frame.Docstring,
             Defaults = frame.Defaults,
-            Variables = [.. from pair in _registers
-                            where pair.Value < _firstTemporary
-                            orderby pair.Value
-                            select (pair.Key.Name, (byte)pair.Value)],
+            Variables = NamedRegisters(),
         });
+    }
+
+    /// <remarks>Not LINQ: over value types it cannot be precompiled, and every new process would wait for it.</remarks>
+    private ImmutableArray<(string, byte)> NamedRegisters()
+    {
+        var names = new string?[_firstTemporary];
+        foreach ((Variable variable, int register) in _registers)
+            if (register < names.Length) names[register] = variable.Name;
+        ImmutableArray<(string, byte)>.Builder named = ImmutableArray.CreateBuilder<(string, byte)>(names.Length);
+        for (int register = 0; register < names.Length; register++)
+            if (names[register] is { } name) named.Add((name, (byte)register));
+        return named.DrainToImmutable();
     }
 
     /// <summary>Returns this frame's registers for the cells that a nested function captures.</summary>

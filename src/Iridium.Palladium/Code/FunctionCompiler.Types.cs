@@ -30,9 +30,9 @@ internal sealed partial class FunctionCompiler
         int types = Temporary();
         ImmutableArray<Parameter> ofClass =
         [
-            .. from use in _module.Names[signature].Uses
-               where (use.Value & NameUse.Parameter) != 0 && !_module.AnnotationsAreStrings
-               select new Parameter(ParameterKind.Positional, use.Key, null, new Expression.Name(use.Key, header), header),
+            .. from name in _module.Names[signature].Uses.Keys
+               where (_module.Names[signature].UseOf(name) & NameUse.Parameter) != 0 && !_module.AnnotationsAreStrings
+               select new Parameter(ParameterKind.Positional, name, null, new Expression.Name(name, header), header),
         ];
         MakeFunction(signature, ofClass, types, documentation: null, compiler =>
         {

@@ -24,9 +24,8 @@ internal static class NameCheck
         if (names.HasStarImport || module.Errors.Count > 0 || DynamicNameSources.Any(maker => names.Reads.Any(read => read.Name == maker))) return [];
         HashSet<string> bound =
         [
-            .. names.Scopes.SelectMany(scope => scope.Uses.Where(use =>
-                (scope == names.Module && (use.Value & NameUse.Bound) != 0) || (use.Value & (NameUse.Global | NameUse.Bound)) == (NameUse.Global | NameUse.Bound)))
-                .Select(use => use.Key),
+            .. names.Scopes.SelectMany(scope => scope.Uses.Keys.Where(
+                name => scope.UseOf(name).HasFlag(scope == names.Module ? NameUse.Bound : NameUse.Global | NameUse.Bound))),
         ];
         var found = new ErrorList(module.Errors.Source);
         foreach (NameRead read in names.Reads)

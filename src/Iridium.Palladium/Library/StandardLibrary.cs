@@ -28,8 +28,11 @@ public sealed class StandardLibrary : ILibrary
         Members = members.ToDictionary(type => type.Key, type => (IReadOnlyDictionary<string, Value>)type.Value);
         foreach (NativeModule module in NativeModule.All.Where(module => module.Price > 0))
         {
-            foreach (Value member in module.Types.Values.Append(module.Members).SelectMany(table => table.Members.Values))
-                if ((member.Ref is MethodWrapper wrapper ? wrapper.Function : member).Ref is NativeFunction function) function.Price = module.Price;
+            foreach (MemberTable table in module.Types.Values.Append(module.Members))
+            {
+                foreach ((_, Value member) in table)
+                    if ((member.Ref is MethodWrapper wrapper ? wrapper.Function : member).Ref is NativeFunction function) function.Price = module.Price;
+            }
         }
         BuiltIns = MakeBuiltIns();
         Modules = NativeModule.All.Append(new NativeModule("_sys", SysMembers.Table))

@@ -1,5 +1,5 @@
 # Short numbers, plain keys and small collections take their own paths in native code. Checksums stand for long outputs.
-import abc, collections, datetime, decimal, enum, functools, heapq, itertools, math, operator, random, statistics, typing, zlib
+import abc, collections, datetime, decimal, enum, functools, heapq, itertools, json, math, operator, random, statistics, typing, zlib
 from decimal import Decimal
 
 ROUNDS = 60
@@ -155,3 +155,14 @@ for size in (None, 2):
 heap = [(1, "a"), (2.5, "b"), (1.0, 0), (3, "c")][1:]
 heapq.heapify(heap)
 print(attempt(heapq.heappush, heap, (1, "d")), sorted(heap, key=repr), list(heapq.merge("ac", "Ab", "", key=str.lower)))
+
+
+
+def mutated_document():
+    text = '[{"a": 1, "a longer key": [{"b": -0.50}, {"b": -0}], "c": null}, {"a": true, "a longer key": [{"b": 10}], "a": false, "": {}}, [ ], "x"]'
+    place = rng.randrange(len(text))
+    return json.loads(text[:place] + rng.choice(("", "", "0", ".", "-", "e1", '"', ",", "\n", "\0", "}", "9" * 17)) + text[place + rng.randrange(2):])
+
+
+for _ in range(5):
+    check("json", mutated_document)

@@ -92,16 +92,13 @@ internal sealed class FunctionBuilder
         Span<byte> bytes = System.Runtime.InteropServices.CollectionsMarshal.AsSpan(_bytes);
         foreach ((int instruction, CodeLabel label) in _jumps)
             BinaryPrimitives.WriteInt32BigEndian(bytes[(instruction * InstructionBytes + 4)..], AddressOf(label));
-        _code = code with
+        var handlers = new List<HandlerRange>();
+        foreach (var handler in _handlers)
         {
-            Length = Length,
-            Positions = [.. _positions],
-            Handlers = [.. from handler in _handlers
-                           let first = AddressOf(handler.First)
-                           let end = AddressOf(handler.End)
-                           where first < end
-                           select new HandlerRange(first, end, AddressOf(handler.Handler), handler.Register)],
-        };
+            (int first, int end) = (AddressOf(handler.First), AddressOf(handler.End));
+            if (first < end) handlers.Add(new HandlerRange(first, end, AddressOf(handler.Handler), handler.Register));
+        }
+        _code = code with { Length = Length, Positions = [.. _positions], Handlers = [.. handlers] };
     }
 
     /// <summary>Completes the function with code that is already encoded.</summary>

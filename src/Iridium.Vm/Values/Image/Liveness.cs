@@ -27,7 +27,8 @@ internal static unsafe class Liveness
         var live = new RegisterSet[ops.Length + 1];
         RegisterSet variables = Variables(function.Code);
         // No fuel pays for this analysis, so its work is bounded by the size of the function.
-        long passWork = ops.Length + function.Code.Handlers.Sum(range => (long)range.End - range.First);
+        long passWork = ops.Length;
+        foreach (HandlerRange range in function.Code.Handlers) passWork += (long)range.End - range.First;
         long work = MaxWorkPerInstruction * (ops.Length + 100L);
         bool changes = true;
         for (int pass = 0; changes; pass++)

@@ -109,7 +109,9 @@ internal static class JsonModule
         JsonHooks hooks = (call[2].IsNone ? 0 : JsonHooks.Object) | (call[3].IsNone ? 0 : JsonHooks.Float)
             | (call[4].IsNone ? 0 : JsonHooks.Integer) | (call[5].IsNone ? 0 : JsonHooks.Constant)
             | (call[6].IsNone ? 0 : JsonHooks.Pairs);
-        var reader = new JsonReader(text, 0, hooks, isStrict: call.Truth(7));
+        bool isStrict = call.Truth(7);
+        if (hooks == JsonHooks.None && ShortJsonReader.TryRead(call.Meter, text) is { IsBound: true } value) return value;
+        var reader = new JsonReader(text, 0, hooks, isStrict);
         call.Meter.Take(reader.Bytes);
         return hooks == JsonHooks.None ? Read(ref call, reader)
             : call.Defer("json_load_with_hooks", reader, call[2], call[3], call[4], call[5], call[6]);

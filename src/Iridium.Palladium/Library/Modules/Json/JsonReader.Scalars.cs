@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Runtime.CompilerServices;
 using Iridium.Palladium.Library.Modules.Decimals;
 using Iridium.Vm.Values;
 
@@ -8,7 +7,6 @@ namespace Iridium.Palladium.Library.Modules.Json;
 /// <summary>Strings and numbers.</summary>
 internal sealed partial class JsonReader
 {
-    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private string ReadString(Meter meter, bool isKey = false)
     {
         string text = _text!;
@@ -29,7 +27,6 @@ internal sealed partial class JsonReader
         return seen is not null && found.SequenceEqual(seen) ? seen : seen = Make(meter, found);
     }
 
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static string Make(Meter meter, ReadOnlySpan<char> text)
     {
         meter.Take(32 + 2L * text.Length);

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Runtime.CompilerServices;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Json;
@@ -28,7 +27,7 @@ internal sealed partial class JsonReader : LibraryObject
     private const int ValuesPerStep = 20_000;
 
     private static readonly SearchValues<char> EndsOfPlainText = SearchValues.Create(
-        [.. Enumerable.Range(0, 32).Select(code => (char)code), '"', '\\']);
+        "\"\\\0\x01\x02\x03\x04\x05\x06\a\b\t\n\v\f\r\x0E\x0F\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1A\e\x1C\x1D\x1E\x1F");
 
     /// <summary>Keys that were read lately, by a hash. A short document has a small table, which takes less time to allocate.</summary>
     private string?[]? _keysSeen;
@@ -76,7 +75,6 @@ internal sealed partial class JsonReader : LibraryObject
     public override long Bytes => 2300 + 16 * _open!.Length;
 
     /// <summary>Accepts the result of a hook.</summary>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void AcceptHookResult(Value value)
     {
         _value = value;
@@ -101,8 +99,6 @@ internal sealed partial class JsonReader : LibraryObject
     /// <param name="hook">The hook to call with <see cref="Value"/>, if any.</param>
     /// <returns>False if reading only paused. True if the value is complete or a hook must be called.</returns>
     /// <exception cref="ProgramError">The document is invalid.</exception>
-    /// <remarks>Optimized from the first call, because a host passes thousands of documents before .NET would optimize it.</remarks>
-    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public bool Step(Meter meter, out JsonHooks hook)
     {
         hook = JsonHooks.None;
@@ -139,7 +135,6 @@ internal sealed partial class JsonReader : LibraryObject
 
     private char Next => _position < _text!.Length ? _text[_position] : '\0';
 
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void SkipBlank()
     {
         string text = _text!;
@@ -156,7 +151,6 @@ internal sealed partial class JsonReader : LibraryObject
     }
 
     /// <summary>Reads a value, or the beginning of an array or object.</summary>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private JsonHooks ReadValue(Meter meter)
     {
         switch (Next)
@@ -222,7 +216,6 @@ internal sealed partial class JsonReader : LibraryObject
     }
 
     /// <summary>Reads a member's name and its colon.</summary>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void ReadKey(Meter meter)
     {
         if (Next != '"') throw Error(meter, "Expecting property name enclosed in double quotes", _position);
@@ -233,7 +226,6 @@ internal sealed partial class JsonReader : LibraryObject
     }
 
     /// <summary>Adds the value to the enclosing array or object and reads the next delimiter.</summary>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private JsonHooks AddToOpen(Meter meter)
     {
         Value key = _open![2 * _depth - 1];
