@@ -179,7 +179,14 @@ internal sealed class ValueReader
     private ListObject ReadList(Meter meter, IEnumerable items, int depth)
     {
         var list = new ListObject(meter, items is ICollection { Count: var count } ? count : 0);
-        foreach (object? item in items) list.Add(meter, Read(meter, item, depth));
+        // The items are usually records of one type, which then need not be looked up again.
+        (Type? known, Member[]? members) = (null, null);
+        foreach (object? item in items)
+        {
+            if (item is not (null or string or ValueType) && item.GetType() != known && depth < MaxDepth && _recordsAndLists.TryGetValue(item.GetType(), out members))
+                known = item.GetType();
+            list.Add(meter, members is not null && item?.GetType() == known ? ReadMembers(meter, item!, members, depth + 1) : Read(meter, item, depth));
+        }
         return list;
     }
 

@@ -24,7 +24,7 @@ internal static unsafe partial class ValueInterpreter
         ValueMachine values = machine.Values!;
         values.Effects = effects;
         values.OutputEnd = values.Output + machine.Limits.SliceOutputBytes;
-        long part = hot is null ? fuel : Math.Min(fuel, HotBodies.Interval);
+        long part = hot is null ? fuel : Math.Min(fuel, HotBodies.Interval - values.UnsampledFuel);
         values.Granted = part;
         values.Budget = (long)values.Next + part * Op.Bytes;
         Watch(values, machine.Backstop);
@@ -39,7 +39,9 @@ internal static unsafe partial class ValueInterpreter
                 });
             }
             values.Meter.CheckBackstop?.Invoke();
-            hot?.Sample(values, part);
+            hot?.Sample(values, part + values.UnsampledFuel);
+            // A call that has ended leaves nothing to sample. Its fuel counts toward the next sample, or short calls would never get hot.
+            values.UnsampledFuel = values.Stopped == Stop.Halted ? Math.Min(values.UnsampledFuel + values.SliceFuelUsed, HotBodies.Interval - 1) : 0;
             if (values.Granted == fuel || values.Stopped != Stop.OutOfFuel || values.Output >= values.OutputEnd) break;
             part = Math.Min(fuel - values.Granted, HotBodies.Interval);
             values.Granted += part;

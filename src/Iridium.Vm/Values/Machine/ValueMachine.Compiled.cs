@@ -10,6 +10,9 @@ namespace Iridium.Vm.Values;
 /// </remarks>
 public sealed unsafe partial class ValueMachine
 {
+    /// <summary>The fuel of calls that have ended since <see cref="HotBodies"/> took a sample. Only the choice of engine depends on it.</summary>
+    internal long UnsampledFuel;
+
     /// <summary>Executes any instruction.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     internal bool Perform(Op* op)
