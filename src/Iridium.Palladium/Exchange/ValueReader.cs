@@ -30,7 +30,7 @@ internal sealed class ValueReader
     private readonly ConcurrentDictionary<Type, Member[]?> _members = new();
 
     /// <summary>The types that have turned out to be plain records or lists, so that later objects skip the tests for all other kinds.</summary>
-    private readonly ConcurrentDictionary<Type, Member[]?> _recordsAndLists = new();
+    private readonly ConcurrentDictionary<Type, Layout> _recordsAndLists = new();
 
     public ValueReader(JsonSerializerOptions options) => _options = options;
 
@@ -47,6 +47,16 @@ internal sealed class ValueReader
 
     private Value Read(Meter meter, object? item, int depth)
     {
+        Layout? none = null;
+        return Read(meter, item, depth, ref none);
+    }
+
+    /// <param name="meter">The meter to charge for the copy.</param>
+    /// <param name="item">The object.</param>
+    /// <param name="depth">The number of enclosing objects.</param>
+    /// <param name="last">The layout of the previous object in the same member or list, which usually has the same type.</param>
+    private Value Read(Meter meter, object? item, int depth, ref Layout? last)
+    {
         switch (item)
         {
             case null: return Value.None;
@@ -56,9 +66,13 @@ internal sealed class ValueReader
             case long number: return number;
             case double number: return number;
         }
-        if (depth < MaxDepth && _recordsAndLists.TryGetValue(item.GetType(), out Member[]? members))
-            return members is null ? ReadList(meter, (IEnumerable)item, depth + 1) : ReadMembers(meter, item, members, depth + 1);
-        return ReadOther(meter, item, depth);
+        if (depth >= MaxDepth) return ReadOther(meter, item, depth);
+        if (last is not { } layout || layout.Type != item.GetType())
+        {
+            if (!_recordsAndLists.TryGetValue(item.GetType(), out layout)) return ReadOther(meter, item, depth);
+            last = layout;
+        }
+        return layout.Members is null ? ReadList(meter, (IEnumerable)item, depth + 1, ref layout.OfItems) : ReadMembers(meter, item, layout.Members, depth + 1);
     }
 
     private Value ReadOther(Meter meter, object item, int depth)
@@ -97,7 +111,7 @@ internal sealed class ValueReader
         // Let the type's JSON converter decide.
         if (members is null && item is not IEnumerable) return Read(meter, JsonSerializer.SerializeToElement(item, item.GetType(), _options), depth + 1);
         if (members is null && IsSet(item.GetType())) return ReadSet(meter, (IEnumerable)item, depth + 1);
-        _recordsAndLists[item.GetType()] = members;
+        _recordsAndLists[item.GetType()] = new Layout(item.GetType(), members);
         return Read(meter, item, depth);
     }
 
@@ -171,29 +185,23 @@ internal sealed class ValueReader
             object? value = member.Get(item);
             // The serializer has checked that the names differ.
             if (member.IsWritten?.Invoke(item, value) != false)
-                record.Add(meter, member.Name, PlainData.HashString(member.Name, meter.Seed), value is string text ? NewString(meter, text) : Read(meter, value, depth));
+                record.Add(meter, member.Name, PlainData.HashString(member.Name, meter.Seed), value is string text ? NewString(meter, text) : Read(meter, value, depth, ref member.OfValue));
         }
         return record;
     }
 
-    private ListObject ReadList(Meter meter, IEnumerable items, int depth)
+    private ListObject ReadList(Meter meter, IEnumerable items, int depth, ref Layout? last)
     {
         var list = new ListObject(meter, items is ICollection { Count: var count } ? count : 0);
-        // The items are usually records of one type, which then need not be looked up again.
-        (Type? known, Member[]? members) = (null, null);
-        foreach (object? item in items)
-        {
-            if (item is not (null or string or ValueType) && item.GetType() != known && depth < MaxDepth && _recordsAndLists.TryGetValue(item.GetType(), out members))
-                known = item.GetType();
-            list.Add(meter, members is not null && item?.GetType() == known ? ReadMembers(meter, item!, members, depth + 1) : Read(meter, item, depth));
-        }
+        foreach (object? item in items) list.Add(meter, Read(meter, item, depth, ref last));
         return list;
     }
 
     private SetObject ReadSet(Meter meter, IEnumerable items, int depth)
     {
         var set = new SetObject(meter);
-        foreach (Value item in ReadList(meter, items, depth).Items)
+        Layout? last = null;
+        foreach (Value item in ReadList(meter, items, depth, ref last).Items)
             if (!set.TryAdd(meter, item)) throw new ArgumentException($"An item of {items.GetType().Name} cannot be in a set.");
         return set;
     }
@@ -237,5 +245,15 @@ internal sealed class ValueReader
         return new BytesObject(bytes.ToArray());
     }
 
-    private sealed record Member(string Name, Func<object, object?> Get, Func<object, object?, bool>? IsWritten);
+    private sealed record Member(string Name, Func<object, object?> Get, Func<object, object?, bool>? IsWritten)
+    {
+        public Layout? OfValue;
+    }
+
+    /// <param name="Type">The type of the objects.</param>
+    /// <param name="Members">The members of a record, or null for a list.</param>
+    private sealed record Layout(Type Type, Member[]? Members)
+    {
+        public Layout? OfItems;
+    }
 }
