@@ -51,6 +51,8 @@ internal sealed class ProgramCompiler
         bool allowsPrograms = true)
     {
         WarmUp();
+        // The other core is busy with the library, which the checks below wait for.
+        GC.KeepAlive(Prelude.Value);
         var compiler = new ProgramCompiler(find) { _tests = tests ?? [], _budget = source.Budget ?? new CompileBudget(CancellationToken.None) };
         SourceModule main = SourceModule.Read(MainModule, source, isOfLibrary: tests is not null, shape: shape);
         compiler._found.Add(main);

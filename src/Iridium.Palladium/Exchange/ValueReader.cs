@@ -92,7 +92,7 @@ internal sealed class ValueReader
                 return new DateTimeObject(time.Ticks / TicksOfMicrosecond, new FixedZone(time.Offset.Ticks / TicksOfMicrosecond, null));
             case DateOnly date: return new DateObject(date.DayNumber);
             case TimeOnly time: return new TimeObject(time.Ticks / TicksOfMicrosecond);
-            case TimeSpan time: return TimeDeltaObject.Of((Int128)(time.Ticks / TicksOfMicrosecond));
+            case TimeSpan time: return TimeDeltaObject.Of(0, time.Ticks / TicksOfMicrosecond);
             case JsonElement json: return Read(meter, json, depth);
             case JsonDocument json: return Read(meter, json.RootElement, depth);
             case JsonNode json: return Read(meter, JsonSerializer.SerializeToElement(json, _options), depth);

@@ -166,3 +166,13 @@ def mutated_document():
 
 for _ in range(5):
     check("json", mutated_document)
+
+
+def durations():
+    first, second = [datetime.timedelta(*[rng.randint(-10 ** digits, 10 ** digits) for _ in range(7)]) for digits in (rng.randrange(9), rng.randrange(5))]
+    moment = datetime.datetime(2024, 2, 29, 12)
+    return (first + second, first - second, -first, first < second, first.total_seconds(), first / second, bool(first), moment - (moment + second),
+            attempt(operator.mul, first, rng.randint(-10 ** 8, 10 ** 8) >> rng.randrange(27)), attempt(operator.sub, moment, first))
+
+
+check("durations", durations)

@@ -17,9 +17,9 @@ internal sealed class RangeObject : HeapObject
             Count = stop > start ? stop - start : 0;
             return;
         }
-        Int128 distance = step > 0 ? (Int128)stop - start : (Int128)start - stop;
-        Int128 stride = Int128.Abs(step);
-        Count = distance <= 0 ? 0 : (long)Int128.Min((distance + stride - 1) / stride, long.MaxValue);
+        // Unsigned arithmetic holds every distance. Int128 would keep this from being precompiled.
+        (ulong distance, ulong stride) = step > 0 ? ((ulong)(stop - start), (ulong)step) : ((ulong)(start - stop), (ulong)-step);
+        Count = (step > 0 ? stop <= start : start <= stop) ? 0 : (long)Math.Min((distance - 1) / stride + 1, long.MaxValue);
     }
 
     public long Start { get; private set; }

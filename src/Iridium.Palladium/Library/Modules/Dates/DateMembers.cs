@@ -14,7 +14,7 @@ internal static class DateMembers
             { "__new__", "cls, year, month, day", New },
             { "min", new DateObject(0) },
             { "max", new DateObject(DayObject.MaxDays - 1) },
-            { "resolution", TimeDeltaObject.Of((Int128)TimeDeltaObject.Day) },
+            { "resolution", TimeDeltaObject.Of(1, 0) },
             { "year", (ref NativeCall call) => Self(ref call).Date.Year },
             { "month", (ref NativeCall call) => Self(ref call).Date.Month },
             { "day", (ref NativeCall call) => Self(ref call).Date.Day },
@@ -101,11 +101,11 @@ internal static class DateMembers
     {
         if (call[1].Ref is not TimeDeltaObject duration || call[0].Ref is not DateObject date)
             return SingletonObject.NotImplemented;
-        return DateClasses.CompleteAsSubclass(ref call, new DateObject(DayObject.CheckDay(date.DayNumber + sign * (Int128)duration.Days)));
+        return DateClasses.CompleteAsSubclass(ref call, new DateObject(DayObject.CheckDay(date.DayNumber + sign * duration.Days)));
     }
 
     private static Value Subtract(ref NativeCall call) =>
         call[1].Ref is DateObject other && call[0].Ref is DateObject date
-        ? TimeDeltaObject.Of((date.DayNumber - other.DayNumber) * (Int128)TimeDeltaObject.Day)
+        ? TimeDeltaObject.Of(date.DayNumber - other.DayNumber, 0)
         : Add(ref call, -1);
 }

@@ -55,7 +55,7 @@ internal abstract class DayObject(ClassObject type) : LibraryObject(type)
         return CheckDay(monday + (week - 1) * 7 + weekday - 1);
     }
 
-    public static int CheckDay(Int128 dayNumber) => dayNumber >= 0 && dayNumber < MaxDays ? (int)dayNumber
+    public static int CheckDay(long dayNumber) => dayNumber >= 0 && dayNumber < MaxDays ? (int)dayNumber
         : throw ProgramErrors.Overflow("date value out of range");
 }
 

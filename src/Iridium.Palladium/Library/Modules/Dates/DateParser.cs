@@ -197,6 +197,6 @@ internal sealed class DateParser
                 + int.Parse(digits[4..6], CultureInfo.InvariantCulture);
         long offset = seconds * TimeDeltaObject.Second + int.Parse(digits[6..12], CultureInfo.InvariantCulture);
         Offset = text[0] == '-' ? -offset : offset;
-        if (offset >= TimeDeltaObject.Day) throw DateTimeModule.InvalidOffset(TimeDeltaObject.Of((Int128)Offset));
+        if (offset >= TimeDeltaObject.Day) throw DateTimeModule.InvalidOffset(TimeDeltaObject.Of(0, Offset.Value));
     }
 }

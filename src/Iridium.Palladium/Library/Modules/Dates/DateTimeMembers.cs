@@ -19,7 +19,7 @@ internal static class DateTimeMembers
             },
             { "min", new DateTimeObject(0) },
             { "max", new DateTimeObject(DateTimeObject.MaxMicroseconds - 1) },
-            { "resolution", TimeDeltaObject.Of((Int128)1) },
+            { "resolution", TimeDeltaObject.Of(0, 1) },
             { "hour", (ref NativeCall call) => Self(ref call).OfDay / (3600 * TimeDeltaObject.Second) },
             { "minute", (ref NativeCall call) => Self(ref call).OfDay / (60 * TimeDeltaObject.Second) % 60 },
             { "second", (ref NativeCall call) => Self(ref call).OfDay / TimeDeltaObject.Second % 60 },
@@ -178,7 +178,7 @@ internal static class DateTimeMembers
     {
         if (call[1].Ref is not TimeDeltaObject duration) return SingletonObject.NotImplemented;
         DateTimeObject moment = Self(ref call);
-        long sum = DateTimeObject.Check(moment.Microseconds + sign * duration.Total);
+        long sum = DateTimeObject.Check(moment.Microseconds + sign * (Math.Clamp(duration.Days, -2 * DayObject.MaxDays, 2 * DayObject.MaxDays) * TimeDeltaObject.Day + duration.OfDay));
         return DateClasses.CompleteAsSubclass(ref call, new DateTimeObject(sum, moment.Zone));
     }
 
@@ -187,8 +187,8 @@ internal static class DateTimeMembers
         if (call[1].Ref is not DateTimeObject other) return Add(ref call, -1);
         DateTimeObject moment = Self(ref call);
         if (ZoneObject.AreSame(moment.Zone, other.Zone))
-            return TimeDeltaObject.Of((Int128)moment.Microseconds - other.Microseconds);
-        return moment.Offset.HasValue == other.Offset.HasValue ? TimeDeltaObject.Of((Int128)moment.Utc - other.Utc)
+            return TimeDeltaObject.Of(0, moment.Microseconds - other.Microseconds);
+        return moment.Offset.HasValue == other.Offset.HasValue ? TimeDeltaObject.Of(0, moment.Utc - other.Utc)
             : call.Raise(ErrorKind.TypeError, "can't subtract offset-naive and offset-aware datetimes");
     }
 

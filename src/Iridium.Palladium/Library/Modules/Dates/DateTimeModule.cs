@@ -33,7 +33,7 @@ internal static class DateTimeModule
     };
 
     public static Value Duration(long? microseconds) =>
-        microseconds is { } known ? TimeDeltaObject.Of((Int128)known) : Value.None;
+        microseconds is { } known ? TimeDeltaObject.Of(0, known) : Value.None;
 
     public static ProgramError InvalidOffset(TimeDeltaObject offset) => ProgramErrors.Value(
         "offset must be a timedelta strictly between -timedelta(hours=24) and timedelta(hours=24), not " +

@@ -57,13 +57,13 @@ internal sealed class DateTimeObject : DayObject
     /// </summary>
     private bool IsAmbiguous => _zone?.OffsetOfOtherFold(_microseconds, _isSecond) != Offset;
 
-    public static long Check(Int128 microseconds) => microseconds >= 0 && microseconds < MaxMicroseconds ? (long)microseconds
+    public static long Check(long microseconds) => microseconds is >= 0 and < MaxMicroseconds ? microseconds
         : throw ProgramErrors.Overflow("date value out of range");
 
     /// <summary>Converts a UTC instant to a time zone.</summary>
-    public static DateTimeObject FromUtc(Int128 utc, ZoneObject zone)
+    public static DateTimeObject FromUtc(long utc, ZoneObject zone)
     {
-        long offset = zone.OffsetAtUtc((long)utc, out bool isSecond);
+        long offset = zone.OffsetAtUtc(utc, out bool isSecond);
         return new DateTimeObject(Check(utc + offset), zone, isSecond);
     }
 

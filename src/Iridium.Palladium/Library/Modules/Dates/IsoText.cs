@@ -97,7 +97,7 @@ internal static class IsoText
         }
         if (!TryParseParts(text[(sign + 1)..], out fraction, out hour, out minute, out second)) return false;
         long offset = ((hour * 60L + minute) * 60 + second) * TimeDeltaObject.Second + fraction;
-        if (offset >= TimeDeltaObject.Day) throw DateTimeModule.InvalidOffset(TimeDeltaObject.Of((Int128)offset));
+        if (offset >= TimeDeltaObject.Day) throw DateTimeModule.InvalidOffset(TimeDeltaObject.Of(0, offset));
         zone = offset == 0 ? FixedZone.Utc : new FixedZone(text[sign] == '-' ? -offset : offset, null);
         return true;
     }

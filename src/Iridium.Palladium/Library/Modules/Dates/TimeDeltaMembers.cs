@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Dates;
@@ -18,17 +19,18 @@ internal static class TimeDeltaMembers
         {
             "__new__", "cls, days=0, seconds=0, microseconds=0, milliseconds=0, minutes=0, hours=0, weeks=0", Make
         },
-        { "min", TimeDeltaObject.Of(-999_999_999 * (Int128)TimeDeltaObject.Day) },
-        { "max", TimeDeltaObject.Of(999_999_999 * (Int128)TimeDeltaObject.Day + TimeDeltaObject.Day - 1) },
-        { "resolution", TimeDeltaObject.Of((Int128)1) },
+        { "min", TimeDeltaObject.Of(-999_999_999, 0) },
+        { "max", TimeDeltaObject.Of(999_999_999, TimeDeltaObject.Day - 1) },
+        { "resolution", TimeDeltaObject.Of(0, 1) },
         { "days", (ref NativeCall call) => Self(ref call).Days },
         { "seconds", (ref NativeCall call) => Self(ref call).Seconds },
         { "microseconds", (ref NativeCall call) => Self(ref call).Microseconds },
-        { "total_seconds", "self, /", (ref NativeCall call) => ToSeconds(call.Meter, Self(ref call).Total) },
+        { "total_seconds", "self, /", (ref NativeCall call) =>
+            Self(ref call).ShortTotal is { } total ? (double)total / TimeDeltaObject.Second : ToSeconds(call.Meter, Self(ref call)) },
         { "__repr__", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).Describe()) },
         { "__str__", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).ToString()) },
-        { "__bool__", "self, /", (ref NativeCall call) => Self(ref call).Total != 0 },
-        { "__neg__", "self, /", (ref NativeCall call) => TimeDeltaObject.Of(-Self(ref call).Total) },
+        { "__bool__", "self, /", (ref NativeCall call) => Self(ref call) is not { Days: 0, OfDay: 0 } },
+        { "__neg__", "self, /", (ref NativeCall call) => TimeDeltaObject.Of(-Self(ref call).Days, -Self(ref call).OfDay) },
         { "__pos__", "self, /", (ref NativeCall call) => call[0] },
         { "__abs__", "self, /", (ref NativeCall call) => TimeDeltaObject.Of(Int128.Abs(Self(ref call).Total)) },
         { "__add__", "self, other, /", (ref NativeCall call) => Add(ref call, 1) },
@@ -46,6 +48,9 @@ internal static class TimeDeltaMembers
 
     public static double ToSeconds(Meter meter, Int128 microseconds) =>
         IntegerArithmetic.TrueDivide(meter, (BigInteger)microseconds, TimeDeltaObject.Second);
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static double ToSeconds(Meter meter, TimeDeltaObject duration) => ToSeconds(meter, duration.Total);
 
     /// <summary>Divides and rounds half to even.</summary>
     public static BigInteger DivideRounded(BigInteger left, BigInteger right)
@@ -66,7 +71,7 @@ internal static class TimeDeltaMembers
 
     private static Value Make(ref NativeCall call)
     {
-        if (SumOfSmallIntegers(ref call) is { } total) return WithClass(ref call, TimeDeltaObject.Of(total));
+        if (SumOfSmallIntegers(ref call) is { } duration) return WithClass(ref call, duration);
         ChargeForLargeIntegers(ref call);
         BigInteger sum = 0;
         double fraction = 0;
@@ -94,16 +99,19 @@ internal static class TimeDeltaMembers
         return WithClass(ref call, TimeDeltaObject.Of(sum + (long)rounded));
     }
 
-    /// <summary>Returns the microseconds, or null unless every argument is a 32-bit integer.</summary>
-    private static Int128? SumOfSmallIntegers(ref NativeCall call)
+    /// <summary>Returns the duration, or null unless every argument is a 32-bit integer.</summary>
+    private static TimeDeltaObject? SumOfSmallIntegers(ref NativeCall call)
     {
-        Int128 sum = 0;
+        (long days, long microseconds) = (0, 0);
         for (int index = 0; index < Units.Length; index++)
         {
             if (call[index + 1] is not { IsInteger: true, Bits: >= int.MinValue and <= int.MaxValue } count) return null;
-            if (count.Bits != 0) sum += Math.BigMul(count.Bits, Units[index].Item2);
+            if (count.Bits == 0) continue;
+            long unit = Units[index].Item2;
+            if (unit >= TimeDeltaObject.Day) days += count.Bits * (unit / TimeDeltaObject.Day);
+            else microseconds += count.Bits * unit;
         }
-        return sum;
+        return TimeDeltaObject.Of(days, microseconds);
     }
 
     /// <summary>Returns the object as an instance of the called class, which can be a subclass.</summary>
@@ -118,12 +126,14 @@ internal static class TimeDeltaMembers
     {
         if (call[1].Ref is not TimeDeltaObject other) return SingletonObject.NotImplemented;
         call.Meter.Take(64);
-        return TimeDeltaObject.Of(Self(ref call).Total + sign * other.Total);
+        return TimeDeltaObject.Of(Self(ref call).Days + sign * other.Days, Self(ref call).OfDay + sign * other.OfDay);
     }
 
     private static Value Multiply(ref NativeCall call)
     {
         Value factor = PlainData.Unwrap(call[1]);
+        if (factor is { IsIntegral: true, Bits: > -100_000_000 and < 100_000_000 })
+            return TimeDeltaObject.Of(Self(ref call).Days * factor.Bits, Self(ref call).OfDay * factor.Bits);
         ChargeForLargeIntegers(ref call);
         BigInteger total = (BigInteger)Self(ref call).Total;
         if (factor.IsFloat)
@@ -138,6 +148,7 @@ internal static class TimeDeltaMembers
 
     private static Value Divide(ref NativeCall call)
     {
+        if (call[1].Ref is TimeDeltaObject { ShortTotal: not 0 and { } unit } && Self(ref call).ShortTotal is { } duration) return (double)duration / unit;
         Value divisor = PlainData.Unwrap(call[1]);
         ChargeForLargeIntegers(ref call);
         BigInteger total = (BigInteger)Self(ref call).Total;

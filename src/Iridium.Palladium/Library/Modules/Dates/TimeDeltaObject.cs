@@ -14,7 +14,6 @@ internal sealed class TimeDeltaObject : LibraryObject
 
     private long _days;
 
-    /// <summary>The microseconds within the day.</summary>
     private long _microseconds;
 
     private TimeDeltaObject()
@@ -33,6 +32,9 @@ internal sealed class TimeDeltaObject : LibraryObject
 
     public long Days => _days;
 
+    /// <summary>The microseconds within the day.</summary>
+    public long OfDay => _microseconds;
+
     public long Seconds => _microseconds / Second;
 
     public long Microseconds => _microseconds % Second;
@@ -40,15 +42,22 @@ internal sealed class TimeDeltaObject : LibraryObject
     /// <summary>The total duration in microseconds.</summary>
     public Int128 Total => (Int128)_days * Day + _microseconds;
 
+    /// <summary>The total duration if it is exact as a float, which covers 270 years; otherwise null.</summary>
+    /// <remarks>Methods that use <see cref="Int128"/> cannot be precompiled, so the common operations avoid it.</remarks>
+    public long? ShortTotal => Math.Abs(_days) < 100_000 ? _days * Day + _microseconds : null;
+
     /// <exception cref="ProgramError">The duration exceeds 999,999,999 days.</exception>
-    public static TimeDeltaObject Of(Int128 microseconds)
+    public static TimeDeltaObject Of(long days, long microseconds)
     {
-        Int128 days = microseconds >= 0 ? microseconds / Day : (microseconds - Day + 1) / Day;
+        (long more, long rest) = Math.DivRem(microseconds, Day);
+        (days, rest) = rest < 0 ? (days + more - 1, rest + Day) : (days + more, rest);
         if (days != (int)days) throw ProgramErrors.Overflow("Python int too large to convert to C int");
-        if (days > MaxDays || days < -MaxDays)
-            throw ProgramErrors.Overflow($"days={days}; must have magnitude <= {MaxDays}");
-        return new TimeDeltaObject((long)days, (long)(microseconds - days * Day));
+        return days is <= MaxDays and >= -MaxDays ? new TimeDeltaObject(days, rest) : throw ProgramErrors.Overflow($"days={days}; must have magnitude <= {MaxDays}");
     }
+
+    /// <inheritdoc cref="Of(long, long)"/>
+    public static TimeDeltaObject Of(Int128 microseconds) =>
+        Of((long)Int128.Clamp(microseconds / Day, -long.MaxValue / 2, long.MaxValue / 2), (long)(microseconds % Day));
 
     /// <inheritdoc cref="Of(Int128)"/>
     public static TimeDeltaObject Of(BigInteger microseconds) =>
@@ -71,13 +80,13 @@ internal sealed class TimeDeltaObject : LibraryObject
 
     public override bool TryEquals(Meter meter, Value other, out bool equal)
     {
-        equal = other.Ref is TimeDeltaObject duration && duration.Total == Total;
+        equal = other.Ref is TimeDeltaObject duration && duration._days == _days && duration._microseconds == _microseconds;
         return true;
     }
 
     public override bool TryCompare(Meter meter, Value other, out int order)
     {
-        order = other.Ref is TimeDeltaObject duration ? Total.CompareTo(duration.Total) : 0;
+        order = other.Ref is TimeDeltaObject duration ? _days != duration._days ? _days.CompareTo(duration._days) : _microseconds.CompareTo(duration._microseconds) : 0;
         return other.Ref is TimeDeltaObject;
     }
 

@@ -16,7 +16,7 @@ internal static class TimeMembers
             { "__new__", "cls, hour=0, minute=0, second=0, microsecond=0, tzinfo=None, *, fold=0", New },
             { "min", new TimeObject(0) },
             { "max", new TimeObject(TimeDeltaObject.Day - 1) },
-            { "resolution", TimeDeltaObject.Of((Int128)1) },
+            { "resolution", TimeDeltaObject.Of(0, 1) },
             { "hour", (ref NativeCall call) => Self(ref call).Microseconds / (3600 * TimeDeltaObject.Second) },
             { "minute", (ref NativeCall call) => Self(ref call).Microseconds / (60 * TimeDeltaObject.Second) % 60 },
             { "second", (ref NativeCall call) => Self(ref call).Microseconds / TimeDeltaObject.Second % 60 },

@@ -53,8 +53,8 @@ internal static class ZoneMembers
         RegionZone region => $"zoneinfo.ZoneInfo(key={Literals.Of(region.Key)})",
         FixedZone { Name: null, Offset: 0 } => "datetime.timezone.utc",
         FixedZone { Name: { } name } named =>
-            $"datetime.timezone({TimeDeltaObject.Of((Int128)named.Offset).Describe()}, {Literals.Of(name)})",
-        _ => $"datetime.timezone({TimeDeltaObject.Of((Int128)((FixedZone)zone).Offset).Describe()})",
+            $"datetime.timezone({TimeDeltaObject.Of(0, named.Offset).Describe()}, {Literals.Of(name)})",
+        _ => $"datetime.timezone({TimeDeltaObject.Of(0, ((FixedZone)zone).Offset).Describe()})",
     };
 
     private static ZoneObject Self(ref NativeCall call) => call[0].Ref as ZoneObject

@@ -34,9 +34,10 @@ internal sealed class CountIterator(Value next, Value step) : NativeIterator(Typ
     public override Value Next(ref NativeCall call)
     {
         Value current = _next;
-        if (!current.IsInteger || !_step.IsInteger || (Int128)current.Bits + _step.Bits is var sum && sum != (long)sum)
+        long sum = current.Bits + _step.Bits;
+        if (!current.IsInteger || !_step.IsInteger || sum < current.Bits != _step.Bits < 0)
             return call.Defer("advance_count", this, current, _step);
-        _next = (long)sum;
+        _next = sum;
         return current;
     }
 

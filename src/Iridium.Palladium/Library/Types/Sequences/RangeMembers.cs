@@ -66,7 +66,7 @@ internal static class RangeMembers
         long step = call.Has(3) ? call.Integer(3) : 1;
         if (step == 0) return call.Raise(ErrorKind.ValueError, "range() arg 3 must not be zero");
         var range = new RangeObject(call.Integer(1), call.Integer(2), step);
-        bool isCounted = range.Count < long.MaxValue || (Int128)range.Start + (Int128)range.Count * step == range.Stop;
+        bool isCounted = range.Count < long.MaxValue || range.Start + (System.Numerics.BigInteger)range.Count * step == range.Stop;
         return isCounted ? range : new LongRange(range.Start, range.Stop, step);
     }
 
