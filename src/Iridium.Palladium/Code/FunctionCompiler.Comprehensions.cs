@@ -34,7 +34,8 @@ internal sealed partial class FunctionCompiler
             int first = Operand(element);
             int second = value is null ? 0 : Operand(value);
             At(element.Span);
-            Emit(add, collected, first, second);
+            if (add == Opcode.Append || comprehension.Kind != ComprehensionKind.Generator) Emit(add, collected, first, second);
+            else WriteOutsideGenerator(() => Emit(add, collected, first, second));
         });
         Move(target, collected);
     }
@@ -50,6 +51,15 @@ internal sealed partial class FunctionCompiler
         if (isGenerator) CloseGenerator(exception: iterator);
         _scope = outer;
         _bound = before;
+    }
+
+    /// <summary>Emits the work of the built-in that consumes an inline generator. A StopIteration that it raises does not leave the generator.</summary>
+    private void WriteOutsideGenerator(Action write)
+    {
+        ControlBlock generator = _blocks[^1];
+        Suspend(generator);
+        write();
+        generator.GuardedFrom = _code.MarkNew();
     }
 
     /// <summary>A StopIteration that leaves a generator becomes a RuntimeError.</summary>

@@ -53,7 +53,7 @@ internal sealed partial class FunctionCompiler
         {
             int item = Operand(generator.Element);
             At(call.Span);
-            Emit(Opcode.Addv, total, total, item);
+            WriteOutsideGenerator(() => Emit(Opcode.Addv, total, total, item));
         });
         if (!isCount) CallPrelude("_total", total, total);
     }
@@ -63,7 +63,16 @@ internal sealed partial class FunctionCompiler
         int iterator = OpenIterator(generator);
         CodeLabel found = _code.NewLabel();
         CodeLabel end = _code.NewLabel();
-        WriteInline(generator, iterator, () => Branch(generator.Element, found, when: endsWith));
+        WriteInline(generator, iterator, () =>
+        {
+            if (generator.Element is Expression.Comparison or Expression.Boolean or Expression.Unary { Operator: "not" })
+            {
+                Branch(generator.Element, found, when: endsWith);
+                return;
+            }
+            int item = Operand(generator.Element);
+            WriteOutsideGenerator(() => _code.Emit(endsWith ? Opcode.Jumpt : Opcode.Jumpf, found, item));
+        });
         LoadConstant(!endsWith, result);
         Jump(end);
         _code.Mark(found);
@@ -109,9 +118,19 @@ internal sealed partial class FunctionCompiler
         foreach (Argument argument in call.Arguments.Skip(1)) Evaluate(argument.Value, argument.Name == "key" ? function : best);
         WriteInline(generator, iterator, () =>
         {
+            int item = Operand(generator.Element);
+            WriteOutsideGenerator(() => WriteChoice(item));
+        });
+        if (call.Arguments.Any(argument => argument.Name == "default")) return;
+        CodeLabel end = _code.NewLabel();
+        _code.Emit(Opcode.Jumpt, end, hasBest);
+        CallPrelude(name, best, best);
+        _code.Mark(end);
+
+        void WriteChoice(int item)
+        {
             CodeLabel take = _code.NewLabel();
             CodeLabel skip = _code.NewLabel();
-            int item = Operand(generator.Element);
             int key = hasKey ? Temporaries(2) : item;
             At(call.Span);
             if (hasKey)
@@ -129,11 +148,6 @@ internal sealed partial class FunctionCompiler
             if (hasKey) Move(bestKey, key);
             LoadConstant(true, hasBest);
             _code.Mark(skip);
-        });
-        if (call.Arguments.Any(argument => argument.Name == "default")) return;
-        CodeLabel end = _code.NewLabel();
-        _code.Emit(Opcode.Jumpt, end, hasBest);
-        CallPrelude(name, best, best);
-        _code.Mark(end);
+        }
     }
 }

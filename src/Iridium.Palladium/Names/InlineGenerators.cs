@@ -50,10 +50,15 @@ internal static class InlineGenerators
 
     private static bool IsInClassOrType(Scope scope) => scope.Frame.Kind == ScopeKind.Class || scope.TypeContext is not null;
 
+    /// <summary>Whether the module gets at its variables, or at the built-ins, without one of the <see cref="DynamicBinders"/>.</summary>
+    private static bool CanReachNamespace(NameTable table) =>
+        table.Calls.Any(found => found is ({ Function: Expression.Name { Id: "vars" }, Arguments.IsEmpty: true }, _))
+        || table.Imports.Any(found => found.Statement is Statement.Import import && import.Modules.Any(module => module.Module is "builtins" or "__main__"));
+
     /// <summary>Returns the consumers whose names might refer to something else anywhere in the module.</summary>
     private static HashSet<string> FindShadowed(NameTable table)
     {
-        if (table.HasStarImport || table.Reads.Any(read => DynamicBinders.Contains(read.Name))) return [.. Consumers];
+        if (table.HasStarImport || table.Reads.Any(read => DynamicBinders.Contains(read.Name)) || CanReachNamespace(table)) return [.. Consumers];
         // The names in a class body are not visible to its methods.
         return [.. from scope in table.Scopes
                    from name in Consumers

@@ -225,9 +225,11 @@ def truth_of_call(call, /, *arguments):
 
 def leave_generator(error):
     if isinstance(error, StopIteration):
-        replacement = RuntimeError("generator raised StopIteration")
-        replacement.__context__ = error
-        raise replacement from error
+        # Handling the exception makes it the context, even if the caller is handling another one.
+        try:
+            raise error
+        except StopIteration:
+            raise RuntimeError("generator raised StopIteration") from error
     return error
 
 

@@ -94,3 +94,26 @@ def rebind(*args, **named):
 
 
 print(forward(), forward(1, a=2), rebind(1, a=2))
+
+
+class Exhausted:
+    def stop(self, *_):
+        raise StopIteration("from the consumer")
+    __bool__ = __radd__ = __gt__ = __hash__ = stop
+
+
+def while_handling():
+    try:
+        raise KeyError
+    except KeyError:
+        return sum(next(iter(())) for _ in "a")
+
+
+pair = [Exhausted(), Exhausted()]
+attempt(lambda: any(x for x in pair))
+attempt(lambda: sum(x for x in pair))
+attempt(lambda: max(x for x in pair))
+attempt(lambda: set(x for x in pair))
+attempt(lambda: dict((x, 1) for x in pair))
+attempt(lambda: min((x for x in pair), key=lambda x: next(iter(()))))
+attempt(while_handling)
