@@ -296,13 +296,18 @@ public sealed class Meter
         (_arrayPool ??= new Value[]?[32])[System.Numerics.BitOperations.Log2((uint)array.Length)] = array;
     }
 
-    internal void Visit(IFieldVisitor fields)
+    /// <param name="fields">The visitor.</param>
+    /// <param name="isInInstruction">Whether an instruction is incomplete, so that the next recount must add what it has charged.</param>
+    internal void Visit(IFieldVisitor fields, bool isInInstruction)
     {
         (int seed, long used) = (Seed, Used);
         fields.Visit(ref seed);
         fields.Visit(ref used);
         fields.Visit(ref _identities);
         (Seed, Used) = (seed, used);
+        long held = isInInstruction ? Used - _before : 0;
+        if (isInInstruction && fields.SnapshotFormat >= 6) fields.Visit(ref held);
+        if (fields.IsReading) _before = Used - Math.Clamp(held, 0, Math.Max(0, Used));
         int count = _shared?.Count ?? 0;
         fields.Visit(ref count);
         KeyValuePair<HeapObject, int>[] known = _shared is null ? [] : [.. _shared];

@@ -289,7 +289,8 @@ internal static unsafe partial class ValueInterpreter
                     machine.Program.FunctionAt(op).Tiering?.Record(machine, op);
                     goto Slow;
                 case Special.Compiled:
-                    if (machine.Program.FunctionAt(op).Compiled is not { } compiled) goto Slow;
+                    // Entering can fail, which would end the slice here if its fuel is used up, although no jump or call has led here.
+                    if (budget <= (long)op || machine.Program.FunctionAt(op).Compiled is not { } compiled) goto Slow;
                     machine.Next = op;
                     machine.Budget = budget;
                     if (!compiled.TryEnter(machine)) return;

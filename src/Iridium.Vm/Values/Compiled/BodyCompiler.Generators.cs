@@ -11,10 +11,15 @@ internal sealed unsafe partial class BodyCompiler
     /// <summary>A generator with more suspension points resumes at the others through a table.</summary>
     private const int MaxResumptions = 8;
 
+    /// <summary>The most registers that all suspension points together save with inline code. The machine suspends at the others.</summary>
+    private const int MaxSavedRegisters = 400;
+
+    private int _savedRegisters;
+
     /// <summary>Begins the direct resumption of a generator.</summary>
     private void WriteResumeProlog(Label decline)
     {
-        if (!_body.Code.IsGenerator || _body.Code.IsCoroutine)
+        if (!_body.AllowsDirectResumption)
         {
             Go(decline);
             return;
@@ -111,12 +116,15 @@ internal sealed unsafe partial class BodyCompiler
             Go(Entry(index + 1));
         }
         Mark(suspends);
-        JumpUnlessDirectYield(indirect);
-        LoadValue(op->B);
-        Store(_value);
-        Load(_value, ValueRef);
-        Emit(OpCodes.Brfalse, indirect);
-        WriteDirectYield(index);
+        if (TryReserveDirectYield(index))
+        {
+            JumpUnlessDirectYield(indirect);
+            LoadValue(op->B);
+            Store(_value);
+            Load(_value, ValueRef);
+            Emit(OpCodes.Brfalse, indirect);
+            WriteDirectYield(index);
+        }
         Mark(indirect);
         Load(Argument.Machine);
         Load(op);
@@ -127,7 +135,7 @@ internal sealed unsafe partial class BodyCompiler
     /// <summary>If this generator was resumed directly, it resumes the inner one directly too, and passes its item on.</summary>
     private void WriteDelegate(int index, Op* op, Seen seen)
     {
-        WriteCase(_body.MakesGenerator ? seen : 0, Seen.Generator, otherwise =>
+        WriteCase(TryReserveDirectYield(index) ? seen : 0, Seen.Generator, otherwise =>
         {
             JumpUnlessDirectYield(otherwise);
             RequireTag(op->A, None, otherwise);
@@ -136,6 +144,8 @@ internal sealed unsafe partial class BodyCompiler
         });
         WritePerform(index);
     }
+
+    private bool TryReserveDirectYield(int index) => _body.AllowsDirectResumption && (_savedRegisters += KeptRegisters(index).Count()) <= MaxSavedRegisters;
 
     private void JumpUnlessDirectYield(Label label)
     {

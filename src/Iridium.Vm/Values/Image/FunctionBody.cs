@@ -6,6 +6,9 @@ namespace Iridium.Vm.Values;
 /// <summary>The run-time data that the interpreter needs to call a function.</summary>
 internal sealed unsafe class FunctionBody(int number, FunctionCode code)
 {
+    /// <summary>From this number of registers on, resuming a generator takes longer than its instructions pay for.</summary>
+    private const int WideFrame = 48;
+
     /// <summary>
     /// The argument count of a call that needs no binding: all positional, with nothing to collect. -1 if
     /// there is no such call or the function is not decoded yet.
@@ -22,6 +25,9 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
 
     /// <summary>The fuel for copying the captured cells into a frame. It is 0 for an ordinary closure.</summary>
     public readonly int CellsFuel = code.Captures.Length / 32 * 2;
+
+    /// <summary>The fuel for copying a generator's registers into a frame and back. It is 0 for an ordinary generator.</summary>
+    public readonly int ResumeFuel = code.Registers / WideFrame * 8;
 
     /// <summary>Whether a call can cost more than its instruction. Fast paths charge nothing, so they must leave it to the machine.</summary>
     public bool HasCallPrice => (KeywordFuel | CellsFuel) != 0;
@@ -43,6 +49,9 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     /// <summary>Whether a call can bind its arguments and push a frame at no extra price. Stars that collect must end the signature.</summary>
     public bool AllowsDirectCalls =>
         !MakesGenerator && !HasCallPrice && (BindsFreely || Code.TakesRest && FirstCell == Positional + (Code.TakesKeywords ? 2 : 1));
+
+    /// <summary>Whether this is a generator that can be resumed and suspended at no extra price.</summary>
+    public bool AllowsDirectResumption => Code.IsGenerator && !Code.IsCoroutine && ResumeFuel == 0;
 
     /// <summary>The approximate fuel used by this function and its callees.</summary>
     public long Heat;
@@ -73,7 +82,8 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     public readonly bool MakesGenerator = code.IsGenerator || code.IsCoroutine;
 
     /// <summary>Whether this is a generator whose saved registers matter only once it is suspended. See <see cref="LoopBody"/>.</summary>
-    public readonly bool MayYieldInPlace = code.IsGenerator && !code.IsCoroutine && !code.Name.StartsWith(ValueMachine.ResumablePrefix, StringComparison.Ordinal);
+    public readonly bool MayYieldInPlace = code.IsGenerator && !code.IsCoroutine && code.Registers < WideFrame
+        && !code.Name.StartsWith(ValueMachine.ResumablePrefix, StringComparison.Ordinal);
 
     /// <summary>The index of the function's first inline cache.</summary>
     public int FirstCache { get; set; }
@@ -101,7 +111,7 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
             foreach (ref Op op in ops) NameAssignments += op.Plain == Opcode.Setname ? 1 : 0;
             _live = Liveness.Of(this);
             if (MakesGenerator && _live is not null) _kept = CountKept(_live);
-            Specializer.Specialize(ops, Program.Constants, _live);
+            Specializer.Specialize(ops, Program.Constants, _live, mayRewind: Code.Name.StartsWith(ValueMachine.ResumablePrefix, StringComparison.Ordinal));
             _isReady = true;
             bool isPlain = Code.Parameters.Length == Code.Positional && CellsFuel == 0 && !MakesGenerator;
             // Only now can a call take the fast path.
@@ -137,7 +147,7 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     {
         Volatile.Write(ref Compiled, compiled);
         CallCode = AllowsDirectCalls ? compiled?.Code : null;
-        ResumeCode = Code.IsGenerator && !Code.IsCoroutine ? compiled?.Code : null;
+        ResumeCode = AllowsDirectResumption ? compiled?.Code : null;
     }
 
     /// <summary>Whether a temporary register is live at an instruction.</summary>

@@ -56,7 +56,8 @@ internal static class Specializer
     /// <param name="live">
     /// The live registers before each instruction, or null if unknown. Dead registers need not be written.
     /// </param>
-    public static void Specialize(Span<Op> ops, Value[] constants, RegisterSet[]? live)
+    /// <param name="mayRewind">Whether an exception can rewind the function to a YIELD, and so into a loop that has ended.</param>
+    public static void Specialize(Span<Op> ops, Value[] constants, RegisterSet[]? live, bool mayRewind)
     {
         // Go backwards, so that a pair can see how its second instruction was specialized.
         for (int index = ops.Length - 1; index >= 0; index--)
@@ -71,7 +72,7 @@ internal static class Specializer
                     Load(ref op, op.D);
                     break;
                 case Opcode.Iter:
-                    op.E = live is not null && FeedsLoop(ops, index, live) ? 1 : 0;
+                    op.E = live is not null && !mayRewind && FeedsLoop(ops, index, live) ? 1 : 0;
                     break;
                 case Opcode.Next:
                     LoopBodies.Classify(ops, index);

@@ -9,6 +9,8 @@ public sealed unsafe partial class ValueMachine
     private bool Bind(FunctionObject function, int window, int count, TupleObject names)
     {
         FunctionCode code = function.Body.Code;
+        // No instruction has paid for the parameters that take their defaults.
+        if (function.Body.KeywordFuel > 0) Meter.Work(code.Parameters.Length / 16);
         if (names.Count == 0 && count <= code.Positional && code.Parameters.Length == code.Positional)
             return FillDefaults(function, window, count);
 

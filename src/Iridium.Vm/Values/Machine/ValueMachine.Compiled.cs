@@ -198,7 +198,8 @@ public sealed unsafe partial class ValueMachine
         function ??= callee is BoundMethod method ? Unsafe.As<FunctionObject>(method.Function.Ref!) : Unsafe.As<ClassObject>(callee).Initializer!;
         int positional = count - names.Length;
         FunctionBody body = function.Body;
-        if (self > 0 && count >= FreeArguments - 1) return null;
+        // Invoke counts the receiver, and the step from a bound method to its function, as arguments.
+        if (self > 0 && count + (callee is BoundMethod ? 2 : 0) >= FreeArguments) return null;
         if (function.Code.TakesRest)
         {
             if (!names.IsEmpty || callee is ClassObject || !TryCollectRest(locals, function, self, MemoryMarshal.CreateReadOnlySpan(ref *arguments, count))) return null;

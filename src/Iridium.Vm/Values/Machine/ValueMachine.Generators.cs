@@ -118,6 +118,7 @@ public sealed unsafe partial class ValueMachine
     {
         int window = Frames[Depth].Top;
         Value[] registers = generator.Registers;
+        Meter.Debt += generator.Body.ResumeFuel;
         EnsureStack(window + registers.Length);
         int kept = generator.Body.KeptAt(generator.Instruction);
         Copy(ref FastPaths.Item(registers, 0), ref Stack[window], kept);
@@ -158,7 +159,7 @@ public sealed unsafe partial class ValueMachine
         if (generator is not { IsRunning: false, IsCompleted: false, Handled: null }) return false;
         FunctionBody body = generator.Body;
         int depth = Depth + 1;
-        if (depth >= PlainFrames) return false;
+        if (depth >= PlainFrames || body.ResumeFuel != 0) return false;
         ref Frame frame = ref FrameOf(depth);
         int window = Unsafe.Subtract(ref frame, 1).Top;
         int top = window + body.Registers;

@@ -33,10 +33,10 @@ public sealed unsafe partial class ValueMachine
     {
         if (_lastMark > int.MaxValue / 2)
         {
-            // Restart the numbering: give all objects the highest mark, then the lowest.
+            // Restart the numbering: give all objects the highest mark, then the lowest. No traversal reaches the spare iterator.
             MemoryCounter.Mark(this, int.MaxValue);
             MemoryCounter.Mark(this, 0);
-            _lastMark = 0;
+            (_lastMark, SpareIterator) = (0, null);
         }
         return _lastMark;
     }
@@ -211,7 +211,7 @@ public sealed unsafe partial class ValueMachine
         if (fields.SnapshotFormat is 0 or >= 5) fields.Visit(ref Singletons);
         if (fields.IsReading && !(Enum.IsDefined(Stopped) && Enum.IsDefined(Fault)))
             throw Corrupt("The stop reason is invalid.");
-        Meter.Visit(fields);
+        Meter.Visit(fields, isInInstruction: HasPending || Stopped == Stop.Waiting);
         GeneratorSearch.Visit(fields);
         ViewSearch.Visit(fields);
     }

@@ -1,0 +1,81 @@
+using Iridium.Palladium.Library;
+using Iridium.Vm.Execution;
+using Iridium.Vm.Image;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Tests.Engines;
+
+/// <summary>Rare states in which compiled code, the interpreter and a restored machine must still pay and stop alike.</summary>
+public sealed class AgreementTests
+{
+    [Theory]
+    [InlineData("Box().named")]
+    [InlineData("Box().collected")]
+    [InlineData("Box")]
+    public void A_direct_call_has_the_interpreters_price_for_any_number_of_arguments(string callee)
+    {
+        IEnumerable<string> calls = Enumerable.Range(0, 10).Select(count => $"callee({string.Join(", ", Enumerable.Range(0, count))})");
+        string source = $"""
+            class Box:
+                def named(self, a=0, b=0, c=0, d=0, e=0, f=0, g=0, h=0, i=0): pass
+                def collected(self, *rest, **names): pass
+                __init__ = named
+            callee = {callee}
+            {string.Join('\n', calls)}
+            """;
+        Assert.Equal(Run(Verify(source), 100_000), Run(Verify(source, _ => true), 100_000));
+    }
+
+    /// <summary>When the thread's stack is too deep, the interpreter continues a compiled function and cannot enter its code again.</summary>
+    [Fact]
+    public void A_full_native_stack_does_not_move_the_end_of_a_slice()
+    {
+        string source = $"""
+            class Operand:
+                def __neg__(self): pass
+            def interpreted(operand): compiled(operand)
+            def compiled(operand):
+                if not operand: {string.Concat(Enumerable.Range(0, 200).Select(number => $"v{number} = "))}0
+                -operand
+                len(""); len(""); len("")
+                interpreted(operand)
+            compiled(Operand())
+            """;
+        (VerifiedImage plain, VerifiedImage hot) = (Verify(source), Verify(source, name => name == "compiled"));
+        for (int fuel = 400; fuel < 1200; fuel++) Assert.Equal(Run(plain, fuel), Run(hot, fuel));
+    }
+
+    /// <summary>A recount adds what the current instruction has charged, because native code may be holding it.</summary>
+    [Fact]
+    public void A_machine_that_is_restored_within_an_instruction_counts_the_same_memory()
+    {
+        var limits = Vm.Isa.Limits.Default with { HeapBytes = 200_000 };
+        VerifiedImage image = Verify("for _ in range(30): str.upper.__call__('a' * 9_000)");
+        var machine = new Machine(image, limits);
+        int pending = 0;
+        while (!machine.State.Ended)
+        {
+            Machine? restored = machine.Values!.HasPending ? Snapshot.Restore(Snapshot.Take(machine), image, limits).Machine : null;
+            RunResult expected = Interpreter.Step(machine, 1, []);
+            if (restored is null) continue;
+            pending++;
+            Assert.Equal((expected, machine.Values.Meter.Used), (Interpreter.Step(restored, 1, []), restored.Values!.Meter.Used));
+        }
+        Assert.InRange(pending, 30, int.MaxValue);
+    }
+
+    private static (RunResult, long Memory) Run(VerifiedImage image, int fuel)
+    {
+        var machine = new Machine(image);
+        return (Interpreter.Instance.Run(machine, fuel, []), machine.Values!.Meter.Used);
+    }
+
+    private static VerifiedImage Verify(string source, Predicate<string>? isCompiled = null)
+    {
+        PythonScript script = PythonScript.Compile(source);
+        Assert.Empty(script.Errors);
+        VerifiedImage image = Verifier.Verify(script.Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!;
+        foreach (FunctionBody body in image.Values!.Functions.Where(body => body.Code.Module == 0 && isCompiled?.Invoke(body.Code.Name) == true)) body.Compile();
+        return image;
+    }
+}
