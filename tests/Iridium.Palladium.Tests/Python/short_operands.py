@@ -176,3 +176,4 @@ def durations():
 
 
 check("durations", durations)
+print(sum([2 ** 63, -2 ** 63] + [0.1] * 10), sum([0.1] * 10 + [2 ** 64, 2000.0, 2000.0]), sum([0.1] * 10, 2 ** 64), sum(x for x in [2 ** 62] * 2 + [1000.0] * 9))

@@ -9,7 +9,7 @@ internal sealed class RunningTotal(Value start) : LibraryObject(Type)
 {
     private Value _total = start;
 
-    /// <summary>The accumulated rounding error.</summary>
+    /// <summary>The accumulated rounding error. NaN after an integer beyond 64 bits, where CPython stops compensating.</summary>
     private double _compensation;
 
     public static ClassObject Type { get; } =
@@ -105,9 +105,10 @@ internal sealed class RunningTotal(Value start) : LibraryObject(Type)
             meter.Work((total.GetBitLength() + added.GetBitLength()) / 512);
             _total = Value.Of(total + added);
         }
-        else if (_total.IsFloat && isInteger) _total = _total.Float + PlainData.ToFloat(PlainData.Integer(item));
+        else if (_total.IsFloat && isInteger) _total = Result.Float + PlainData.ToFloat(PlainData.Integer(item));
         else if (isTotalInteger && item.IsFloat) _total = PlainData.ToFloat(PlainData.Integer(_total)) + item.Float;
         else return false;
+        _compensation = double.NaN;
         return true;
     }
 
