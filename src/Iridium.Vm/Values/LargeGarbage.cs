@@ -12,13 +12,17 @@ internal static class LargeGarbage
     /// <summary>.NET treats an object of 85,000 bytes as large, and doubling an array is charged for half of it.</summary>
     private const int MinBytes = 40_000;
 
+    /// <summary>A program that holds less, garbage included, does not check after its slices: the heap is then growing for other reasons.</summary>
+    public const long MinProgramBytes = 16 << 20;
+
+    /// <summary>The bytes of large objects between two collections.</summary>
     private const long Allowance = 40 << 20;
 
     /// <summary>How much more than after the latest full collection may survive the partial ones.</summary>
     private const long MaxPromotedBytes = 24 << 20;
 
     /// <summary>A smaller heap, garbage included, is left to .NET: forced collections cost programs with big lists a tenth of their time.</summary>
-    private const long MinHeapBytes = 104 << 20;
+    private const long MinHeapBytes = 124 << 20;
 
     /// <summary>A larger heap belongs to a busy host. A blocking collection would stall it, and the garbage matters less.</summary>
     private const long MaxLiveBytes = 256 << 20;
@@ -31,6 +35,7 @@ internal static class LargeGarbage
 
     private static readonly Lock Gate = new();
     private static long _allocated;
+    private static int _collections;
     private static long _credit = MaxCreditMilliseconds;
     private static long _creditTime = Now;
 
@@ -45,16 +50,19 @@ internal static class LargeGarbage
         lock (Gate)
         {
             _allocated = bytes;
-            CollectUnlessBusy();
+            CollectUnlessBusy(releasesMemory: true);
         }
     }
 
-    /// <summary>Called whenever a program has allocated as much as its limit had room for.</summary>
+    /// <summary>Called at each recount, and after the slices of a large program. Only a collection can have promoted anything since the last call.</summary>
     public static void CheckPromoted()
     {
+        int collections = GC.CollectionCount(0);
+        if (collections == _collections) return;
+        _collections = collections;
         if (IsHeapSmall(0) || !HasPromotedTooMuch()) return;
         lock (Gate)
-            if (HasPromotedTooMuch()) CollectUnlessBusy();
+            if (HasPromotedTooMuch()) CollectUnlessBusy(releasesMemory: false);
     }
 
     private static bool IsHeapSmall(long added) => GC.GetTotalMemory(forceFullCollection: false) + GC.GetGCMemoryInfo().FragmentedBytes + added < MinHeapBytes;
@@ -67,7 +75,8 @@ internal static class LargeGarbage
         return blocking.Index > background.Index ? blocking : background;
     }
 
-    private static void CollectUnlessBusy()
+    /// <param name="releasesMemory">Small objects can reuse free memory, so only large ones make it worth a second collection to return it.</param>
+    private static void CollectUnlessBusy(bool releasesMemory)
     {
         if (LiveBytes(GC.GetGCMemoryInfo()) >= MaxLiveBytes) return;
         long started = Now;
@@ -78,7 +87,8 @@ internal static class LargeGarbage
             CollectInBackground(deadline: started + MaxCreditMilliseconds);
             return;
         }
-        Collect();
+        GC.Collect();
+        if (releasesMemory) ReleaseFreeMemory();
         _creditTime = Now;
         _credit -= _creditTime - started;
     }
@@ -94,9 +104,8 @@ internal static class LargeGarbage
 #pragma warning restore RS0030
     }
 
-    private static void Collect()
+    private static void ReleaseFreeMemory()
     {
-        GC.Collect();
         GCMemoryInfo after = GC.GetGCMemoryInfo();
         if (after.TotalCommittedBytes - LiveBytes(after) > MaxFreeBytes)
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);

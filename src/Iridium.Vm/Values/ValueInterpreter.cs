@@ -39,6 +39,7 @@ internal static unsafe partial class ValueInterpreter
                 });
             }
             values.Meter.CheckBackstop?.Invoke();
+            if (values.Meter.Used > LargeGarbage.MinProgramBytes) LargeGarbage.CheckPromoted();
             hot?.Sample(values, part + values.UnsampledFuel);
             // A call that has ended leaves nothing to sample. Its fuel counts toward the next sample, or short calls would never get hot.
             values.UnsampledFuel = values.Stopped == Stop.Halted ? Math.Min(values.UnsampledFuel + values.SliceFuelUsed, HotBodies.Interval - 1) : 0;

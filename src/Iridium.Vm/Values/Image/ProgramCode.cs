@@ -24,7 +24,7 @@ internal sealed unsafe class ProgramCode
 
     private int _instructionsCompiled;
 
-    private Dictionary<string, int>? _strings;
+    private ImageStrings? _strings;
 
     private (List<HeapObject> Objects, Dictionary<HeapObject, int> Numbers)? _objects;
 
@@ -95,7 +95,7 @@ internal sealed unsafe class ProgramCode
     public string OwnString(string text) => (_unnumbered ??= [.. UnnumberedStrings()]).TryGetValue(text, out string? own) ? own : text;
 
     /// <summary>Returns the index of a string if that very object is a constant; otherwise <see cref="Unnumbered"/> or -1.</summary>
-    public int NumberOf(string text) => (_strings ??= CollectStrings()).GetValueOrDefault(text, -1);
+    public int NumberOf(string text) => (_strings ??= new ImageStrings(CollectStrings())).NumberOf(text);
 
     /// <summary>The constants that are heap objects, such as tuples and bytes, including nested ones.</summary>
     public IReadOnlyList<HeapObject> ConstantObjects => (_objects ??= CollectObjects()).Objects;

@@ -27,6 +27,7 @@ public sealed unsafe partial class ValueMachine
     {
         Value source = Register(op->B);
         if (op->C == 1) return Await(op, source);
+        if (op->C == 0 && FastPaths.Iterate(this, source, isForLoop: op->E != 0) is { } plain) return Finish(ReturnKind.Store, plain);
         return TryIterate(source) is { IsBound: true } iterator
             ? Finish(ReturnKind.Store, iterator)
             : Complete(ReturnKind.Iterator, CallIterMethod(source));

@@ -126,6 +126,11 @@ internal sealed class InstanceObject : HeapObject
 
     internal override void Visit(IFieldVisitor fields)
     {
+        if (fields is MemoryCounter counter && _payload is null)
+        {
+            counter.Visit(Slots.AsSpan(0, Shape.IsOpen ? 1 : Shape.Count));
+            return;
+        }
         Value payload = Payload;
         fields.Visit(ref payload);
         if (payload.IsBound) (_payload ??= new StrongBox<Value>()).Value = payload;

@@ -141,6 +141,11 @@ internal sealed class ListObject : HeapObject
 
     internal override void Visit(IFieldVisitor fields)
     {
+        if (fields is MemoryCounter counter)
+        {
+            counter.Visit(Items);
+            return;
+        }
         fields.Visit(ref Length);
         fields.Visit(ref Array, Length);
     }

@@ -12,20 +12,17 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     /// </summary>
     private const int StepsInLimit = 256, ObjectsStep = 4096;
 
-    /// <summary>A program near its limit is counted again and again, and a new set each time would be more garbage than its limit.</summary>
-    [ThreadStatic]
-    private static WeakReference? _spareStrings;
-
     /// <summary>Each object is likely to be a cache miss or two.</summary>
     private const int FuelPerObject = 2;
 
     private const int RecentStrings = 256;
 
     private readonly string?[] _recent = new string?[RecentStrings];
-    private readonly Stack<HeapObject> _waiting = new();
-    private readonly StringIdentitySet _texts = _spareStrings?.Target as StringIdentitySet ?? new();
+    /// <summary>The objects are wrapped because storing into an array of a base class checks the type.</summary>
+    private readonly Stack<ValueTuple<HeapObject>> _waiting = new();
+    private readonly StringCounter _texts = new(machine.Program);
     private long _bytes;
-    private long _strings, _stringReferences;
+    private long _stringReferences;
     private int _mark;
     private bool _isReadOnly;
     private Action<HeapObject>? _met;
@@ -63,17 +60,17 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     /// <returns>The number of objects.</returns>
     private long Walk()
     {
-        _spareStrings = null;
         Machine.Visit(this);
         long objects = 0;
         var classes = new List<ClassObject>();
-        while (_waiting.TryPop(out HeapObject? item))
+        while (_waiting.TryPop(out ValueTuple<HeapObject> next))
         {
+            HeapObject item = next.Item1;
             objects++;
             _met?.Invoke(item);
             _bytes += item.Size;
             item.Visit(this);
-            if (item.Class is { IsBuiltIn: false } type) Visit(ref type);
+            if (item.Class is { IsBuiltIn: false } type && type.Mark != _mark) Visit(ref type);
             if (item is ClassObject met) classes.Add(met);
             if (item is not InstanceObject && item.Attributes is { } attributes) Visit(ref attributes!);
         }
@@ -82,11 +79,10 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
             foreach (ClassObject type in classes) type.KeepSubclasses(_mark);
             Machine.Meter.SharedShapes = classes.Sum(type => type.EmptyShape.SharedCount);
         }
+        _texts.Flush();
+        _bytes += _texts.Bytes;
         // Every reference to a string is looked up by its identity.
-        objects += _strings + _stringReferences / 2;
-        _texts.Clear();
-        _spareStrings = new WeakReference(_texts);
-        return objects;
+        return objects + _texts.Count + _stringReferences / 2;
     }
 
     public override int ValidateLength(int length, int used) => length;
@@ -98,7 +94,7 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
         else if (field.Object is { Mark: not HeapObject.Shared } item && item.Mark != _mark)
         {
             item.Mark = _mark;
-            _waiting.Push(item);
+            _waiting.Push(new(item));
         }
     }
 
@@ -143,19 +139,15 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     {
     }
 
-    /// <summary>
-    /// Single-character strings are shared by all programs and constants and names belong to the image, so neither is counted.
-    /// </summary>
+    /// <summary>Single-character strings are shared by all programs, and are not counted.</summary>
     private void Add(string text)
     {
         if (text is "" or [<= '\xFF']) return;
         _stringReferences++;
-        // Keys and categories recur in every record, and this is much faster than hashing by identity.
+        // Keys and categories recur in every record, and this is faster than looking them up.
         ref string? recent = ref _recent[(text.Length * 31 + text[0] * 7 + text[^1]) & (RecentStrings - 1)];
         if (ReferenceEquals(recent, text)) return;
         recent = text;
-        if (!_texts.Add(text) || Machine.Program.NumberOf(text) != -1) return;
-        _strings++;
-        _bytes += ValueMachine.StringBytes(text.Length);
+        _texts.Add(text);
     }
 }

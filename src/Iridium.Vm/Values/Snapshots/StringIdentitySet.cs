@@ -22,14 +22,6 @@ internal sealed class StringIdentitySet
         return true;
     }
 
-    public void Clear()
-    {
-        // The next program to be counted may be small, and must not pay for clearing a large table.
-        if (Count < _slots.Length / 16) _slots = new string?[64];
-        else Array.Clear(_slots);
-        Count = 0;
-    }
-
     private ref string? SlotOf(string text)
     {
         int mask = _slots.Length - 1;
