@@ -64,6 +64,18 @@ public sealed class AgreementTests
         Assert.InRange(pending, 30, int.MaxValue);
     }
 
+    [Theory]
+    [InlineData("len(1)")]
+    [InlineData("import sys; sys.exit(ValueError([1]))")]
+    public void A_program_that_fails_in_a_call_ends_alike_from_any_snapshot(string source)
+    {
+        VerifiedImage image = Verify(source);
+        (Machine direct, Machine restored) = (new Machine(image), new Machine(image));
+        Interpreter.Instance.Run(direct, 100_000, []);
+        while (!Interpreter.Instance.Run(restored, 1, []).Ended) restored = Snapshot.Restore(Snapshot.Take(restored), image).Machine!;
+        Assert.Equal(Snapshot.Take(direct), Snapshot.Take(restored));
+    }
+
     private static (RunResult, long Memory) Run(VerifiedImage image, int fuel)
     {
         var machine = new Machine(image);

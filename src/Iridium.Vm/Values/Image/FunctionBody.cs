@@ -157,7 +157,8 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     public bool IsLive(int instruction, int register, ReturnKind waits)
     {
         Op* op = Start + instruction;
-        if (op->A != register * Op.Bytes) return IsLive(instruction, register);
+        // After an uncaught exception has been described, the instruction that raised it is the current one again.
+        if (op->A != register * Op.Bytes || waits is ReturnKind.Report or ReturnKind.Exit) return IsLive(instruction, register);
         // During __init__, the callee's register holds the new object. Otherwise the callee is dead.
         return waits == ReturnKind.Construct || op->Plain != Opcode.Callv && IsLive(instruction, register);
     }

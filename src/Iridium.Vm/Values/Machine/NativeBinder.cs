@@ -82,7 +82,7 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
             else return Fail($"{(Name == "sorted" ? "sort" : Name)}() got an unexpected keyword argument '{name}'" +
                 Suggestion.Sentence(name, _parameters.Names.Skip(_parameters.PositionalOnly)));
         }
-        given.Clear();
+        machine.ReleaseArguments();
         return FillDefaults(bound, bound.Length);
     }
 

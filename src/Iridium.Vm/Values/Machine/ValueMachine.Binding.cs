@@ -4,6 +4,7 @@ namespace Iridium.Vm.Values;
 public sealed unsafe partial class ValueMachine
 {
     private Value[] _given = new Value[16];
+    private int _givenCount;
 
     /// <summary>Moves the arguments of a call into the function's parameter registers.</summary>
     private bool Bind(FunctionObject function, int window, int count, TupleObject names)
@@ -44,7 +45,7 @@ public sealed unsafe partial class ValueMachine
             if (parameters[place].IsBound) return Duplicate(function, name);
             parameters[place] = given[positional + index];
         }
-        given.Clear();
+        ReleaseArguments();
         if (positional > code.Positional && !code.TakesRest) return TooMany(function, positional, names.Count);
         return FillDefaults(function, window, code.Positional) && FillKeywordDefaults(function, parameters);
     }
@@ -72,8 +73,16 @@ public sealed unsafe partial class ValueMachine
         HoldArguments(window, parameters);
         if (_given.Length < count && count <= Margin) _given = new Value[Margin];
         Span<Value> given = count > Margin ? Meter.Scratch<Value>(count) : _given.AsSpan(0, count);
+        _givenCount = count > Margin ? 0 : count;
         FastPaths.CopyAll(Stack.AsSpan(window, count), given);
         return given;
+    }
+
+    /// <summary>Clears what <see cref="CopyArguments"/> has copied, however the binding has ended. No recount sees the copies.</summary>
+    internal void ReleaseArguments()
+    {
+        _given.AsSpan(0, _givenCount).Clear();
+        _givenCount = 0;
     }
 
     /// <summary>Returns the register of a parameter that can be passed by keyword, or -1.</summary>

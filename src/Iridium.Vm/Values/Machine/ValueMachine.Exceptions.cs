@@ -88,6 +88,7 @@ public sealed unsafe partial class ValueMachine
     /// <param name="isAgain">Whether this is a re-raise, so the traceback already contains the current frame.</param>
     private bool Unwind(ExceptionObject exception, bool isAgain = false)
     {
+        if (_givenCount != 0) ReleaseArguments();
         if (!MayBeCaught(exception)) return EndWithUncaught(exception, isAgain);
         while (Depth > 0)
         {

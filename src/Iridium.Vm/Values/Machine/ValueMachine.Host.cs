@@ -55,7 +55,7 @@ public sealed unsafe partial class ValueMachine
         InvalidateLookups();
         Array.Fill(Caches, InlineCache.EmptyPage);
         Array.Clear(_given);
-        if (!HasPending) (_raised, _callee, _arguments, _keywords) = (null, default, [], null);
+        ReleaseOutcome();
         Meter.DropCaches();
     }
 

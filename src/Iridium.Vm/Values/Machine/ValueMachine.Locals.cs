@@ -82,6 +82,7 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Clears stale registers so that they keep no objects alive.</summary>
     private void ClearDeadSlots()
     {
+        if (_nativeCaller != Next) _native = default;
         for (int depth = 1; depth <= Depth; depth++)
         {
             ref Frame frame = ref Frames[depth];
@@ -98,6 +99,9 @@ public sealed unsafe partial class ValueMachine
                     frame.Locals[register] = default;
             }
         }
-        Stack.AsSpan(Math.Min(Stack.Length, Math.Max(Frames[Depth].Top, _native.End))).Clear();
+        int top = Frames[Depth].Top;
+        // The arguments can be those of an earlier execution, far above frames that have ended since.
+        if (_native.First > top) Stack.AsSpan(top.._native.First).Clear();
+        Stack.AsSpan(Math.Min(Stack.Length, Math.Max(top, _native.End))).Clear();
     }
 }

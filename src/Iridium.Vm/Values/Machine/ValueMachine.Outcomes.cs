@@ -29,6 +29,12 @@ public sealed unsafe partial class ValueMachine
     /// <summary>The pending request, if the machine is <see cref="Execution.Stop.Waiting"/>.</summary>
     internal HostRequest Request { get; private set; }
 
+    /// <summary>Drops the objects of an outcome that has been handled, because they are not counted as the program's memory.</summary>
+    private void ReleaseOutcome()
+    {
+        if (!HasPending && Outcome == NativeOutcome.Nothing) (_raised, _callee, _arguments, _keywords) = (null, default, [], null);
+    }
+
     internal Value Raise(ErrorKind kind, string message) => Raise(NewError(kind, message));
 
     /// <summary>A message may quote the program's data, so making it is charged here, for every caller.</summary>

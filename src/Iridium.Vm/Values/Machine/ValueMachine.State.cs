@@ -10,6 +10,9 @@ public sealed unsafe partial class ValueMachine
     /// <summary>The stack range that holds the arguments of the running native function.</summary>
     private (int First, int End) _native;
 
+    /// <summary>The instruction that has set <see cref="_native"/>. At any other one, that range is stale.</summary>
+    private Op* _nativeCaller;
+
     /// <summary>Looks for references to a deleted generator. Its allowance covers every search of a heap of several thousand objects.</summary>
     internal ReferenceSearch GeneratorSearch { get; } = new(allowance: 20_000);
 
@@ -22,7 +25,11 @@ public sealed unsafe partial class ValueMachine
     private bool IsArgument(int place) => place >= _native.First && place < _native.End;
 
     /// <summary>Keeps a recount from clearing registers that hold the arguments of a call in progress.</summary>
-    internal void HoldArguments(int window, int count) => _native = (window, window + count);
+    internal void HoldArguments(int window, int count)
+    {
+        _native = (window, window + count);
+        _nativeCaller = Next;
+    }
 
     /// <summary>Returns a mark for a newly visited object, higher than all earlier marks.</summary>
     internal int NewMark() => ++_lastMark;

@@ -70,6 +70,7 @@ public sealed unsafe partial class ValueMachine
         Meter.Recount = () =>
         {
             ClearDeadSlots();
+            ReleaseOutcome();
             InvalidateLookups();
             // The caches hold shapes and methods, and through them classes that the count does not reach.
             Array.Fill(Caches, InlineCache.EmptyPage);
@@ -120,6 +121,7 @@ public sealed unsafe partial class ValueMachine
         Stopped = Execution.Stop.Crashed;
         // The limit might have aborted a native function that had already set its outcome.
         Outcome = NativeOutcome.Nothing;
+        ReleaseArguments();
     }
 
     /// <summary>The effects of the current slice.</summary>

@@ -1,0 +1,40 @@
+using System.Runtime.CompilerServices;
+using Iridium.Palladium.Library;
+using Iridium.Vm.Execution;
+using Iridium.Vm.Image;
+
+namespace Iridium.Palladium.Tests.Engines;
+
+/// <summary>An object that a recount does not find must not stay alive, or a program could exceed its memory limit.</summary>
+public sealed class StaleReferenceTests
+{
+    [Theory]
+    [InlineData("(lambda *rest: 0)(0, 0, 0, 0, 0, 0, unexpected=item)")]
+    [InlineData("print(0, 0, 0, 0, 0, 0, unexpected=item)")]
+    [InlineData("(lambda **names: 0).__call__(named=item)")]
+    [InlineData("{}.pop(item)")]
+    [InlineData("(down := lambda n, kept: down(n - 1, kept) + 0 if n else ord('a'))(20, item)")]
+    public void A_call_that_has_ended_keeps_no_argument_alive(string call)
+    {
+        PythonScript script = PythonScript.Compile($"""
+            item = b"x" * 1000
+            for _ in range(200): pass
+            try: {call}
+            except Exception: pass
+            del item
+            while True: garbage = [0] * 1000
+            """);
+        var limits = Vm.Isa.Limits.Default with { HeapBytes = 200_000 };
+        var machine = new Machine(Verifier.Verify(script.Image!, limits, StandardLibrary.Instance).Image!, limits);
+        Interpreter.Instance.Run(machine, 100, []);
+        WeakReference item = Watch(machine);
+        Assert.True(item.IsAlive);
+        Assert.Equal(Stop.OutOfFuel, Interpreter.Instance.Run(machine, 100_000, []).Stop);
+        GC.Collect();
+        Assert.False(item.IsAlive);
+        GC.KeepAlive(machine);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static WeakReference Watch(Machine machine) => new(machine.Values!.FindVariable("item").Ref);
+}
