@@ -19,7 +19,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     /// <summary>
     /// Shared objects are copied once per occurrence, so forty small lists can expand beyond any memory.
     /// </summary>
-    private const long MaxBytes = 96 << 20;
+    private const long MaxBytes = 64 << 20;
 
     /// <summary>A box and its reference. With <see cref="MaxBytes"/> it also bounds the number of values, and so the time.</summary>
     private const int ValueBytes = 48;

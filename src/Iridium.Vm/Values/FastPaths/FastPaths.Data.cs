@@ -176,11 +176,12 @@ internal static unsafe partial class FastPaths
     public static bool NextPair(ValueMachine machine, object? source, ref Value first)
     {
         long bytes = TupleObject.BytesFor(2);
-        bool isTaken = machine.Meter.HasRoom(bytes) && source switch
+        // The second item can be a new tuple itself.
+        bool isTaken = machine.Meter.HasRoom(2 * bytes) && source switch
         {
             IteratorObject iterator => iterator.TryTakePair(ref first, ref Unsafe.Add(ref first, 1)),
             GeneratorObject => false,
-            NativeIterator native => native.TryTakePair(ref first, ref Unsafe.Add(ref first, 1)),
+            NativeIterator native => native.TryTakePair(machine.Meter, ref first, ref Unsafe.Add(ref first, 1)),
             _ => false,
         };
         if (isTaken) machine.Meter.TakeFromRoom(bytes);

@@ -120,7 +120,7 @@ internal sealed class PairwiseIterator(Value source) : ContainerIterator(Type)
         return pair;
     }
 
-    internal override bool TryTakePair(ref Value first, ref Value second)
+    internal override bool TryTakePair(Meter meter, ref Value first, ref Value second)
     {
         if (!_previous.IsBound || _source.Ref is not IteratorObject items || !items.TryTakePlain(ref second)) return false;
         (first, _previous) = (_previous, second);

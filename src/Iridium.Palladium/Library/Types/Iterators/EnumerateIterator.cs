@@ -31,9 +31,11 @@ internal sealed class EnumerateIterator(Value source, long index) : NativeIterat
         return new TupleObject(_index++, item);
     }
 
-    internal override bool TryTakePair(ref Value first, ref Value second)
+    internal override bool TryTakePair(Meter meter, ref Value first, ref Value second)
     {
-        if (_source.Ref is not IteratorObject items || !items.TryTakePlain(ref second)) return false;
+        Value item = _source.Ref is IteratorObject items ? items.TakePlain() : _source.Ref is NativeIterator native ? native.TakePlain(meter) : default;
+        if (!item.IsBound) return false;
+        FastPaths.Put(ref second, item);
         first = _index++;
         return true;
     }

@@ -25,6 +25,7 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
 
     public override Value Next(ref NativeCall call)
     {
+        if (TakePlain(call.Meter) is { IsBound: true } plain) return plain;
         Value[] sources = _sources!;
         if (sources.Length == 0) return default;
         if (sources.Length == 2) return NextPair(ref call, sources[0], sources[1]);
@@ -49,7 +50,7 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
     private Value End(ref NativeCall call, int ended) =>
         _isStrict && call.Machine.Outcome == NativeOutcome.Nothing ? CheckLengths(ref call, ended) : default;
 
-    internal override bool TryTakePair(ref Value first, ref Value second) =>
+    internal override bool TryTakePair(Meter meter, ref Value first, ref Value second) =>
         _sources is [{ Ref: IteratorObject left }, { Ref: IteratorObject { HasPlainItem: true } right }] && left != right
         && left.TryTakePlain(ref first) && right.TryTakePlain(ref second);
 
@@ -72,6 +73,15 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
     }
 
     /// <summary>Checks that the other sources are also exhausted.</summary>
+    internal override Value TakePlain(Meter meter) => _sources switch
+    {
+        [{ Ref: IteratorObject { HasPlainItem: true } a }, { Ref: IteratorObject { HasPlainItem: true } b }]
+            when a != b && meter.TryTakeFreely(TupleObject.BytesFor(2)) => new TupleObject(a.TakePlain(), b.TakePlain()),
+        [{ Ref: IteratorObject { HasPlainItem: true } a }, { Ref: IteratorObject { HasPlainItem: true } b }, { Ref: IteratorObject { HasPlainItem: true } c }]
+            when a != b && b != c && a != c && meter.TryTakeFreely(TupleObject.BytesFor(3)) => new TupleObject(a.TakePlain(), b.TakePlain(), c.TakePlain()),
+        _ => default(Value),
+    };
+
     private Value CheckLengths(ref NativeCall call, int ended)
     {
         if (ended > 0) return call.Raise(ErrorKind.ValueError, Describe(ended, "shorter"));
