@@ -220,6 +220,7 @@ internal sealed unsafe partial class BodyCompiler
     {
         WriteCase(seen, Seen.Boolean, otherwise => TestBits(Boolean, otherwise));
         WriteCase(seen, Seen.Integers, otherwise => TestBits(Integer, otherwise));
+        WriteCase(seen, Seen.None, otherwise => TestBits(None, otherwise));
         WriteCase(seen, Seen.List, otherwise =>
         {
             Require<ListObject>(register, otherwise);

@@ -46,8 +46,9 @@ internal enum Seen
 
     /// <summary>A member has been found in another inline cache than the instruction's first.</summary>
     Polymorphic = 1 << 23,
+    None = 1 << 24,
 
-    Everything = (1 << 24) - 1,
+    Everything = (1 << 25) - 1,
 }
 
 /// <summary>The type feedback of one instruction. It is only a hint, so machines on several threads update it without a lock.</summary>
@@ -93,7 +94,7 @@ internal unsafe struct Feedback
         DictObject => Seen.Dict,
         TupleObject => Seen.Tuple,
         InstanceObject => Seen.Instance,
-        _ => value.IsBoolean ? Seen.Boolean : value.IsInteger ? Seen.Integers : Seen.Other,
+        _ => value.IsBoolean ? Seen.Boolean : value.IsInteger ? Seen.Integers : value.IsNone ? Seen.None : Seen.Other,
     };
 
     private static Seen OfIterator(Value value) => value.Ref switch

@@ -212,7 +212,9 @@ internal static unsafe partial class FastPaths
     public static int Truth(ref Value x) => x.IsBoolean || x.IsInteger || x.IsNone ? x.Bits != 0 ? 1 : 0 : TruthOfAny(ref x);
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    public static int TruthOfAny(ref Value x) => !ValueMachine.TryTruth(x, out bool truth) ? -1 : truth ? 1 : 0;
+    public static int TruthOfAny(ref Value x) =>
+        x.Ref is InstanceObject { Payload.IsBound: false } item && !item.Class.Has(ClassTraits.Truth | ClassTraits.Length) ? 1
+        : !ValueMachine.TryTruth(x, out bool truth) ? -1 : truth ? 1 : 0;
 
     /// <summary>IN.</summary>
     public static int Contains(ref Value item, object? container)
