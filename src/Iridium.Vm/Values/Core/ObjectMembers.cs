@@ -41,7 +41,7 @@ internal static class ObjectMembers
             return call.Raise(ErrorKind.TypeError, $"object.__new__({type.Name}) is not safe, use {type.Name}.__new__()");
         if (type.IsBuiltIn && type != Classes.Object)
             return call.Raise(ErrorKind.TypeError, $"cannot create '{type.FullName}' instances");
-        if (call.Machine.FindAbstract(type) is { } missing) return call.Raise(ErrorKind.TypeError, missing);
+        if (!type.IsConcrete && call.Machine.FindAbstract(type) is { } missing) return call.Raise(ErrorKind.TypeError, missing);
         if (hasArguments && call.Machine.FindOverride(type, "__new__").IsBound)
             return call.Raise(
                 ErrorKind.TypeError, "object.__new__() takes exactly one argument (the type to instantiate)");
