@@ -348,7 +348,7 @@ internal sealed partial class FunctionCompiler
         if (_module.Module.IsLibrary || !_module.IsInternal(module)) return;
         int name = Temporary();
         LoadConstant(module, name);
-        CallPrelude("refuse_import", name, name);
+        CallPrelude("reject_import", name, name);
         _top = name;
     }
 

@@ -73,8 +73,8 @@ internal sealed class LibraryCheck
         var calls = new HostCallCheck(module, find);
         // Check all functions, because those that the program never calls can be called by the host.
         foreach (FoundCall call in module.Names.Calls) calls.Check(call);
-        var gaps = new UnsupportedApiCheck(module, findings, own, check.IsPythonName, check.IsCalled);
-        gaps.Run(check._reported);
+        var unsupported = new UnsupportedApiCheck(module, findings, own, check.IsPythonName, check.IsCalled);
+        unsupported.Run(check._reported);
         own.UsedMembers.UnionWith(module.Names.Members);
         return unused;
     }

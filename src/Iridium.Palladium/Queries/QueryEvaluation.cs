@@ -7,7 +7,7 @@ namespace Iridium.Palladium.Queries;
 
 /// <summary>What a query sees of the world outside its program.</summary>
 /// <param name="ResultOf">Returns the result of a host call that has no effect, or null for any other.</param>
-/// <param name="Reply">Answers a request for the clock or a random number.</param>
+/// <param name="Reply">Replies to a request for the clock or a random number.</param>
 /// <param name="MaxFuel">The fuel that the query may use.</param>
 /// <param name="MaxBytes">The size that its result may have.</param>
 internal sealed record QueryHost(Func<HostCallRequest, HostResultData?> ResultOf, Func<HostRequest, HostReply> Reply, long MaxFuel, int MaxBytes);

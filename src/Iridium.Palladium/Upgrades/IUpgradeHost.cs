@@ -6,11 +6,11 @@ namespace Iridium.Palladium.Upgrades;
 /// <summary>What an upgrade needs from the runtime that hosts the program. No member may have an effect outside the upgrade.</summary>
 internal interface IUpgradeHost
 {
-    /// <summary>Answers a request for the clock, a random number, or an argument.</summary>
+    /// <summary>Replies to a request for the clock, a random number, or an argument.</summary>
     HostReply Read(HostRequest request);
 
     /// <summary>
-    /// Answers a request of the module <c>iridium</c> that an upgrade allows, such as <c>me</c>, <c>info</c>, <c>find</c>, <c>send</c> or a
+    /// Replies to a request of the module <c>iridium</c> that an upgrade allows, such as <c>me</c>, <c>info</c>, <c>find</c>, <c>send</c> or a
     /// named <c>start</c>. Host functions, calls to other programs, sleeping and <c>start</c> without a name never get here.
     /// </summary>
     /// <remarks>

@@ -6,7 +6,7 @@ namespace Iridium.Vm.Values;
 /// <summary>
 /// A cache of values by name, for the lookups behind every operator and special method. It hashes only a few characters of a name,
 /// which makes it several times as fast as a dictionary. Names can therefore be made to collide, so a search is short and
-/// <see cref="TryAdd"/> can refuse.
+/// <see cref="TryAdd"/> can reject a name.
 /// </summary>
 internal sealed class NameMap(int capacity = 8)
 {
@@ -16,7 +16,7 @@ internal sealed class NameMap(int capacity = 8)
 
     public int Count { get; private set; }
 
-    /// <summary>Whether a name has been refused, so that a miss does not prove that it was never added.</summary>
+    /// <summary>Whether a name has been rejected, so that a miss does not prove that it was never added.</summary>
     public bool IsIncomplete { get; private set; }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -6,17 +6,17 @@ def datetime_from_clock(cls, clock, zone):
     return cls.fromtimestamp(clock() / 1000, zone)
 
 
-def datetime_ask_zone(made, zone, moment, answers):
+def datetime_query_zone(made, zone, moment, results):
     # The zone's methods can create times in the same zone, and those must not query it again.
     if getattr(zone, "_is_asked", None) is not True:
         object.__setattr__(zone, "_is_asked", True)
         for method in (zone.utcoffset, zone.dst, zone.tzname, lambda at: zone.utcoffset(at and at.replace(fold=1 - at.fold))):
             try:
-                answers.append(method(moment))
+                results.append(method(moment))
             except Exception as error:
-                answers.append(error)
-        if hasattr(answers[0], "days") and zone.utcoffset(moment) != answers[0]:
-            answers[0] = NotImplementedError("a tzinfo whose results change is not available in Iridium")
+                results.append(error)
+        if hasattr(results[0], "days") and zone.utcoffset(moment) != results[0]:
+            results[0] = NotImplementedError("a tzinfo whose results change is not available in Iridium")
         object.__delattr__(zone, "_is_asked")
     return made
 

@@ -2,16 +2,16 @@ def json_load_with_hooks(reader, object_hook, parse_float, parse_int, parse_cons
     hook = reader.run()
     while hook:
         if hook == 1:
-            answer = object_hook(reader.value)
+            outcome = object_hook(reader.value)
         elif hook == 2:
-            answer = object_pairs_hook(reader.value)
+            outcome = object_pairs_hook(reader.value)
         elif hook == 4:
-            answer = parse_float(reader.value)
+            outcome = parse_float(reader.value)
         elif hook == 8:
-            answer = parse_int(reader.value)
+            outcome = parse_int(reader.value)
         else:
-            answer = parse_constant(reader.value)
-        reader.give(answer)
+            outcome = parse_constant(reader.value)
+        reader.give(outcome)
         hook = reader.run()
     return reader.value
 

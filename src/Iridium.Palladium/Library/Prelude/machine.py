@@ -105,7 +105,7 @@ def optional_attribute(getter, target):
     return getattr(_attributes, getter)(target)
 
 
-def refuse_import(name):
+def reject_import(name):
     raise ModuleNotFoundError(f"No module named {name!r}", name=name)
 
 

@@ -396,13 +396,13 @@ class EventLoop:
             if is_shared:
                 checkpoint()
 
-    def _run(self, is_over, main=None):
+    def _run(self, is_done, main=None):
         global _running
         before, _running, variables = _running, self, _current.variables
         self._stopped, self._main = False, main
         is_shared = self is program and len(self._tasks) > (main in self._tasks)
         try:
-            while not is_over() and not self._stopped:
+            while not is_done() and not self._stopped:
                 try:
                     self._turn(is_shared)
                 except CancelledError:
@@ -423,7 +423,7 @@ class EventLoop:
         try:
             self._run(lambda: ended, future)
         except RuntimeError:
-            # After a deadlock the program's loop lives on, and a later call must not resume the work of the one that failed.
+            # After a deadlock the program's loop continues, and a later call must not resume the work of the one that failed.
             if self is program:
                 future.cancel()
             raise

@@ -147,7 +147,7 @@ def _paths(owner, path):
     members = _members(owner)
     for name, value in members.items():
         if isinstance(value, type):
-            if getattr(value, "__test__", True) and (_is_suite(name, value) or _is_forgotten(value, members)):
+            if getattr(value, "__test__", True) and (_is_suite(name, value) or _is_uncollected(value, members)):
                 yield from _paths(value, [*path, name])
         elif name.startswith("test") or name == "runTest":
             value = getattr(owner, name)
@@ -159,7 +159,7 @@ def _is_suite(name, kind):
     return name.startswith("Test") or issubclass(kind, Case) or getattr(kind, "__test__", False)
 
 
-def _is_forgotten(kind, neighbours):
+def _is_uncollected(kind, neighbours):
     return (kind.__module__ == modules[-1].__name__ and any(name.startswith("test_") for name in _members(kind))
             and not any(isinstance(other, type) and kind in other.__mro__[1:] for other in neighbours.values()))
 

@@ -38,9 +38,9 @@ class ABCMeta(type):
 
 
 def _is_subclass(cls, subclass, registered):
-    answer = cls.__subclasshook__(subclass)
-    if answer is not NotImplemented:
-        return bool(answer)
+    outcome = cls.__subclasshook__(subclass)
+    if outcome is not NotImplemented:
+        return bool(outcome)
     if cls in subclass.__mro__ or any([issubclass(subclass, other) for other in registered]):
         return True
     return any([issubclass(subclass, child) for child in type.__subclasses__(cls)])

@@ -382,13 +382,13 @@ class ArgumentParser:
         self.error(str(error))
 
     def _inherit(self, parent):
-        homes = {}
+        owners = {}
         for group in parent._action_groups:
             same = [own for own in self._action_groups if own.title == group.title]
-            home = same[0] if same else self.add_argument_group(group.title, group.description)
-            homes.update(dict.fromkeys(group._group_actions, home))
+            owner = same[0] if same else self.add_argument_group(group.title, group.description)
+            owners.update(dict.fromkeys(group._group_actions, owner))
         for action in parent._actions:
-            self._add_action(action, homes[action])
+            self._add_action(action, owners[action])
         self._exclusive_groups += parent._exclusive_groups
         self._defaults.update(parent._defaults)
 

@@ -323,10 +323,10 @@ class AsyncExitStack(_Exits):
         error, outer = exc, sys.exception()
         while self._callbacks:
             try:
-                answer = self._callbacks.pop()(*_details(error))
-                if hasattr(answer, "__await__"):
-                    answer = await answer
-                if answer:
+                outcome = self._callbacks.pop()(*_details(error))
+                if hasattr(outcome, "__await__"):
+                    outcome = await outcome
+                if outcome:
                     error = None
             except BaseException as raised:
                 _chain(raised, error, outer)

@@ -260,14 +260,14 @@ def cmp_to_key(mycmp):
 def _ordering(root, negated, with_equal):
     """Derives a comparison from another by optionally negating it and including equality."""
     def compare(self, other):
-        answer = getattr(type(self), root)(self, other)
-        if answer is NotImplemented:
-            return answer
+        outcome = getattr(type(self), root)(self, other)
+        if outcome is NotImplemented:
+            return outcome
         if negated:
-            answer = not answer
+            outcome = not outcome
         if with_equal is None:
-            return answer
-        return answer or self == other if with_equal else answer and self != other
+            return outcome
+        return outcome or self == other if with_equal else outcome and self != other
     return compare
 
 

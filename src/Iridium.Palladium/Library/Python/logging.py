@@ -183,11 +183,11 @@ class Filterer:
     def filter(self, record):
         """Returns the record, a replacement from a filter, or a false value."""
         for item in self.filters:
-            answer = item.filter(record) if hasattr(item, "filter") else item(record)
-            if not answer:
+            outcome = item.filter(record) if hasattr(item, "filter") else item(record)
+            if not outcome:
                 return False
-            if isinstance(answer, LogRecord):
-                record = answer
+            if isinstance(outcome, LogRecord):
+                record = outcome
         return record
 
 

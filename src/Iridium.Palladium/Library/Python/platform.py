@@ -1,4 +1,4 @@
-# Describes the sandbox, never the host: the answers are the same on every node.
+# Describes the sandbox, never the host: the results are the same on every node.
 import sys
 
 

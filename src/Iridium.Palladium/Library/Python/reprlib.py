@@ -3,17 +3,17 @@ from functools import wraps
 
 def recursive_repr(fillvalue="..."):
     def decorate(method):
-        under_way = set()
+        in_progress = set()
 
         @wraps(method)
         def guarded(self):
-            if id(self) in under_way:
+            if id(self) in in_progress:
                 return fillvalue
-            under_way.add(id(self))
+            in_progress.add(id(self))
             try:
                 return method(self)
             finally:
-                under_way.remove(id(self))
+                in_progress.remove(id(self))
         return guarded
     return decorate
 

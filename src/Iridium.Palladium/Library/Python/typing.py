@@ -276,8 +276,8 @@ class _ProtocolMeta(ABCMeta):
             # These check all their subclasses on every check, which is not the program's mistake.
             return cls._is_checkable and cls._fits([], (), other)
         cls._check_checkable()
-        if (answer := cls.__subclasshook__(other)) is not NotImplemented:
-            return bool(answer)
+        if (outcome := cls.__subclasshook__(other)) is not NotImplemented:
+            return bool(outcome)
         if fields := sorted([name for name in cls._asked_names() if not callable(getattr(cls, name, None))]):
             raise TypeError(
                 f"Protocols with non-method members don't support issubclass(). Non-method members: {str(fields)[1:-1]}.")
@@ -563,16 +563,16 @@ def get_type_hints(obj, globalns=None, localns=None, include_extras=False):
     return hints
 
 
-def _resolved(hint, place, extras, under_way):
+def _resolved(hint, place, extras, in_progress):
     if isinstance(hint, (str, ForwardRef)):
         text = _plain(hint).__forward_arg__
         place = _plain(hint).__forward_module__ or place[0], place[1]
-        return _plain(hint) if text in under_way else _resolved(_plain(evaluate(text, *place)), place, extras, (*under_way, text))
+        return _plain(hint) if text in in_progress else _resolved(_plain(evaluate(text, *place)), place, extras, (*in_progress, text))
     if not isinstance(hint, (Alias, GenericAlias, _union)) or isinstance(hint, _Values):
         return hint
     if isinstance(hint, GenericAlias) and hint.__unpacked__:
         hint = Unpacked(_starred(hint))
-    args = tuple([_resolved(arg, place, extras, under_way) for arg in hint.__args__])
+    args = tuple([_resolved(arg, place, extras, in_progress) for arg in hint.__args__])
     if _is_marked(hint) and not extras:
         return args[0]
     if args == hint.__args__:

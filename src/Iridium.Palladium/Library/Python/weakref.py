@@ -9,10 +9,10 @@ _UNREFERENCEABLE = (int, float, complex, str, bytes, bytearray, tuple, list, dic
 
 def _checked(target):
     kind = type(target)
-    is_refused = kind in _UNREFERENCEABLE or issubclass(kind, (int, bytes, tuple))
-    if not is_refused and "__slots__" in vars(kind):
-        is_refused = all("__weakref__" not in vars(base).get("__slots__", "__weakref__") for base in kind.__mro__[:-1])
-    if is_refused or kind.__module__ == "builtins" and issubclass(kind, BaseException):
+    is_rejected = kind in _UNREFERENCEABLE or issubclass(kind, (int, bytes, tuple))
+    if not is_rejected and "__slots__" in vars(kind):
+        is_rejected = all("__weakref__" not in vars(base).get("__slots__", "__weakref__") for base in kind.__mro__[:-1])
+    if is_rejected or kind.__module__ == "builtins" and issubclass(kind, BaseException):
         raise TypeError(f"cannot create weak reference to {kind.__name__!r} object")
     return target
 

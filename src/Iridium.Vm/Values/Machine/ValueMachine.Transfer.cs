@@ -42,7 +42,7 @@ public sealed unsafe partial class ValueMachine
         }
     }
 
-    /// <summary>Forgets the frames. Unlike <see cref="Abandon"/>, this leaves their generators as they are.</summary>
+    /// <summary>Discards the frames. Unlike <see cref="Abandon"/>, this leaves their generators as they are.</summary>
     internal void DropExecution()
     {
         Stack.AsSpan().Clear();

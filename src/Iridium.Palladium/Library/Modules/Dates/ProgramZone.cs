@@ -16,7 +16,7 @@ internal sealed class ProgramZone(Value owner) : ZoneObject(Type)
     /// </summary>
     private ListObject? _results;
 
-    public static ClassObject Type { get; } = new("zone_answers", "datetime", Classes.Object, () => new ProgramZone(Value.None));
+    public static ClassObject Type { get; } = new("zone_results", "datetime", Classes.Object, () => new ProgramZone(Value.None));
 
     public override Value Visible => _owner;
 
@@ -25,7 +25,7 @@ internal sealed class ProgramZone(Value owner) : ZoneObject(Type)
     {
         call.Meter.Take(Bytes);
         _results = new ListObject(call.Meter);
-        return call.Defer("datetime_ask_zone", made, _owner, made is DateTimeObject ? made : Value.None, _results);
+        return call.Defer("datetime_query_zone", made, _owner, made is DateTimeObject ? made : Value.None, _results);
     }
 
     public override ZoneObject ForAnotherMoment() => new ProgramZone(_owner);

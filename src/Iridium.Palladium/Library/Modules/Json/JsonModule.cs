@@ -6,8 +6,8 @@ namespace Iridium.Palladium.Library.Modules.Json;
 internal static class JsonModule
 {
     private static readonly NativeFunction FillingError = new("__init__", "self, msg, doc, pos", FillError);
-    private static readonly NativeFunction ContinueReading = new("_go_on_reading", "reader, /", Read);
-    private static readonly NativeFunction ContinueWriting = new("_go_on_writing", "writer, /", Write);
+    private static readonly NativeFunction ContinueReading = new("_continue_reading", "reader, /", Read);
+    private static readonly NativeFunction ContinueWriting = new("_continue_writing", "writer, /", Write);
     private static readonly NativeFunction RunningReader = new("_run_reader", "reader, /", RunReader);
     private static readonly NativeFunction RunningWriter = new("_run_writer", "writer, /", RunWriter);
 
@@ -23,8 +23,8 @@ internal static class JsonModule
             "indent=None, separators=None, default=None, sort_keys=False, **kw", Dump
         },
         { "read_at", "text, position, strict=True", ReadAt },
-        { "_go_on_reading", ContinueReading },
-        { "_go_on_writing", ContinueWriting },
+        { "_continue_reading", ContinueReading },
+        { "_continue_writing", ContinueWriting },
         { "_run_reader", RunningReader },
         { "_run_writer", RunningWriter },
     })
