@@ -102,7 +102,7 @@ internal unsafe struct Feedback
         IteratorObject { Kind: IteratorKind.List } => Seen.List,
         IteratorObject { Kind: IteratorKind.Range } => Seen.Range,
         IteratorObject => Seen.Iterator,
-        GeneratorObject generator when generator.Class == Classes.Generator => Seen.Generator,
+        GeneratorObject { Body.Code.IsCoroutine: false } => Seen.Generator,
         _ => Seen.Other,
     };
 

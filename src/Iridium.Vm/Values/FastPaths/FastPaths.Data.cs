@@ -153,7 +153,7 @@ internal static unsafe partial class FastPaths
         if (source.Ref is not ListObject list || list.Shape != machine.ListShape)
         {
             if (source.Ref is IteratorObject iterator) return iterator;
-            if (source.Ref is GeneratorObject generator) return generator.Class == Classes.Generator ? generator : null;
+            if (source.Ref is GeneratorObject generator) return generator.Class.IsBuiltIn && !generator.Body.Code.IsCoroutine ? generator : null;
             if (source.Object is { Class.IsBuiltIn: false } || !IteratorObject.TryClassify(ref source, out kind)) return null;
         }
         // A loop's iterator is as short-lived as its register, and charging for it would only make recounts more frequent.
