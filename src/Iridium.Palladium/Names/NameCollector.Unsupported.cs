@@ -28,8 +28,11 @@ internal sealed partial class NameCollector
         }
     }
 
-    private void CheckBase(Expression parent)
+    private void CheckBase(Expression parent, Statement.Class type)
     {
+        if (parent is Expression.Name { Id: "map" or "zip" or "enumerate" } iterator && IsBuiltIn(iterator.Id)
+            && type.Body.OfType<Statement.Function>().FirstOrDefault(method => method.Name == "__next__") is { } next)
+            Reject($"overriding __next__ of {iterator.Id}", "store an instance in an attribute", next.Header);
         if (parent is Expression.Name { Id: "super" or "reversed" or "filter" } name && IsBuiltIn(name.Id))
             Reject($"deriving from {LastName(parent)}", "store an instance in an attribute", parent.Span);
     }

@@ -327,7 +327,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
         {
             Visit(argument.Value);
             NoteClass(argument.Value);
-            if (argument.Kind == ArgumentKind.Positional) CheckBase(argument.Value);
+            if (argument.Kind == ArgumentKind.Positional) CheckBase(argument.Value, type);
         }
         CheckMetaclass(type);
         Enter(table.Open(type, ScopeKind.Class, type.Name, _scope, type.Name), () => Visit(type.Body));

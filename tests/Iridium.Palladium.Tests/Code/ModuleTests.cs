@@ -59,6 +59,7 @@ public sealed class ModuleTests
     [InlineData("from _sys import write\nwrite('a')", "No module named '_sys'")]
     [InlineData("class A: pass\nA.__bases__ = (object,)", "changing __bases__ is not supported")]
     [InlineData("def f(): pass\nf.__code__ = f.__code__", "changing __code__ is not supported")]
+    [InlineData("class Pairs(zip):\n    def __next__(self): pass", "overriding __next__ of zip is not supported")]
     [InlineData("class Meta(type):\n    def mro(cls): pass", "mro() in a metaclass is not supported")]
     [InlineData("import sys\nif sys.version_info >= (3, 11): import sqlite3\nsqlite3", "No module named 'sqlite3'")]
     [InlineData("import sys, asyncio\nif sys.platform == 'win32': asyncio.ProactorEventLoop()", null)]

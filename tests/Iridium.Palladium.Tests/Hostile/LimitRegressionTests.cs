@@ -27,6 +27,22 @@ public sealed class LimitRegressionTests
         Assert.Equal(1_500_000, program.Get<string>("text").Length);
     }
 
+    [Theory]
+    [InlineData("kept = [(0 LOOPS) for _ in range(5_000)]\n    for items in kept: next(items)")]
+    [InlineData("def descend(depth): return depth and [descend(depth - 1) LOOPS]\n    descend(5_000)")]
+    public void The_iterators_of_open_loops_count_against_the_memory_limit(string statements)
+    {
+        string loops = string.Concat(Enumerable.Repeat(" for _ in ONE", 18));
+        PythonProgram program = PythonScript.Compile($"""
+            import sys
+            sys.setrecursionlimit(20_000)
+            ONE = (1,)
+            def run():
+                {statements.Replace("LOOPS", loops)}
+            """).Start(limits: Small with { Memory = 5 << 20 });
+        Assert.Equal("Memory", Assert.Throws<LimitException>(() => program.Call("run")).Limit);
+    }
+
     [Fact]
     public void A_traceback_stays_small_however_large_the_message_and_the_values_are()
     {

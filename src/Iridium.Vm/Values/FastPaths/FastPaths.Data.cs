@@ -156,8 +156,8 @@ internal static unsafe partial class FastPaths
             if (source.Ref is GeneratorObject generator) return generator.Class.IsBuiltIn && !generator.Body.Code.IsCoroutine ? generator : null;
             if (source.Object is { Class.IsBuiltIn: false } || !IteratorObject.TryClassify(ref source, out kind)) return null;
         }
-        // A loop's iterator is as short-lived as its register, and charging for it would only make recounts more frequent.
-        if (!isForLoop && !machine.Meter.TryTakeFreely(ValueMachine.IteratorBytes)) return null;
+        // A spare iterator is charged too: snapshots omit it, so the price must not depend on it.
+        if (!machine.Meter.TryTakeFreely(ValueMachine.IteratorBytes)) return null;
         if (!isForLoop || machine.SpareIterator is not { } spare) return new IteratorObject(kind, source) { IsReusable = isForLoop };
         machine.SpareIterator = null;
         spare.Start(kind, source);

@@ -57,7 +57,8 @@ public sealed unsafe partial class ValueMachine
         || FindMember(value, "__iter__") is { IsBound: true, IsNone: false } || FindMember(value, "__getitem__").IsBound;
 
     private bool IsIterator(Value value) =>
-        value.Ref is IteratorObject or NativeIterator or GeneratorObject || FindMember(value, "__next__").IsBound;
+        value.Ref is IteratorObject or NativeIterator or GeneratorObject { IsCoroutine: false, IsAsynchronous: false }
+        || FindMember(value, "__next__").IsBound;
 
     /// <summary>NEXT.</summary>
     internal bool NextItem(Op* op)

@@ -219,11 +219,13 @@ public sealed unsafe partial class ValueMachine
     private bool FinishLength(Op* op, Value length)
     {
         length = PlainData.Unwrap(length);
-        if (!length.IsIntegral)
+        if (!length.IsIntegral && length.Ref is not BigIntegerObject)
             return Throw(ErrorKind.TypeError, $"'{Classes.Of(length).FullName}' object cannot be interpreted as an integer");
-        return length.Bits < 0
-            ? Throw(ErrorKind.ValueError, "__len__() should return >= 0")
-            : Decide(op, length.Bits != 0);
+        if (length.Ref is BigIntegerObject big ? big.Number.Sign < 0 : length.Bits < 0)
+            return Throw(ErrorKind.ValueError, "__len__() should return >= 0");
+        return length.IsIntegral
+            ? Decide(op, length.Bits != 0)
+            : Throw(ErrorKind.OverflowError, "cannot fit 'int' into an index-sized integer");
     }
 
     /// <summary>Completes an instruction, given its truth value.</summary>

@@ -147,3 +147,36 @@ class Typed:
 
 
 print(__annotations__, Typed.__annotations__)
+
+
+# A truth test rejects the same lengths as len()
+class Sized:
+    def __init__(self, size):
+        self.size = size
+
+    def __len__(self):
+        return self.size
+
+
+for size in (0, 3, -1, 2**70, -2**70, 1.5):
+    for test in (bool, len):
+        try:
+            print(test(Sized(size)))
+        except (OverflowError, TypeError, ValueError) as error:
+            print(repr(error))
+
+
+# Asynchronous objects are not iterators
+async def produce():
+    yield 1
+
+
+class Source:
+    def __iter__(self):
+        return produce()
+
+
+try:
+    print([item for item in Source()])
+except TypeError as error:
+    print(error)
