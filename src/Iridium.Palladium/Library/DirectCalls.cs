@@ -62,6 +62,6 @@ internal static class DirectCalls
         if (native.Parameters.Count > arguments.Length || !native.Parameters.TryComplete(arguments, ref count)) return default;
         call.Work(native.Price);
         var direct = new NativeCall(call.Machine, ref arguments[0], count, native);
-        return native.Code(ref direct);
+        return call.Meter.TakeResult(native.Code(ref direct));
     }
 }

@@ -140,6 +140,20 @@ public sealed class Meter
     internal void TakeDigitsOf(System.Numerics.BigInteger number) => Take(number.GetBitLength() / 512 * 64);
 
     /// <summary>
+    /// Charges for a native function's result as a new object, so that no function can forget to. An integer is charged up to the
+    /// size of the largest float; a function that makes a larger one charges for the digits itself. Overcharging is harmless,
+    /// because live objects are recounted before a program is aborted.
+    /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal Value TakeResult(Value result)
+    {
+        const long LargestFloatAsInteger = 200;
+        if (result.Object is not (null or ListObject))
+            Take(result.Ref is BigIntegerObject big ? Math.Min(big.Size, LargestFloatAsInteger) : ValueMachine.IteratorBytes);
+        return result;
+    }
+
+    /// <summary>
     /// Charges for objects that the host created between instructions. If they exceed the limit, the next allocation
     /// detects it.
     /// </summary>

@@ -43,6 +43,22 @@ public sealed class LimitRegressionTests
         Assert.Equal("Memory", Assert.Throws<LimitException>(() => program.Call("run")).Limit);
     }
 
+    [Theory]
+    [InlineData("list(map(math.floor, numbers))")]
+    [InlineData("list(map(int, numbers))")]
+    [InlineData("[math.floor(number) for number in numbers]")]
+    [InlineData("[number.as_integer_ratio() for number in numbers]")]
+    public void Integers_made_from_floats_count_against_the_memory_limit(string expression)
+    {
+        PythonProgram program = PythonScript.Compile($"""
+            import math
+            def run():
+                numbers = [1e308] * 250
+                return len([{expression} for _ in range(160)])
+            """).Start(limits: Small with { Memory = 6 << 20 });
+        Assert.Equal("Memory", Assert.Throws<LimitException>(() => program.Call("run")).Limit);
+    }
+
     [Fact]
     public void A_traceback_stays_small_however_large_the_message_and_the_values_are()
     {

@@ -96,10 +96,6 @@ public sealed unsafe partial class ValueMachine
         return RunBound(native, ref Stack[window], count);
     }
 
-    /// <remarks>
-    /// A returned object is charged as new, so that no function can forget to charge for it. Overcharging is harmless,
-    /// because live objects are recounted before a program is aborted.
-    /// </remarks>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private Value RunBound(NativeFunction native, ref Value first, int count)
     {
@@ -107,8 +103,7 @@ public sealed unsafe partial class ValueMachine
             return Raise(ErrorKind.TypeError, wrong);
         if (native.Price != 0) Meter.Work(native.Price);
         var call = new NativeCall(this, ref first, count, native);
-        Value result = RunCode(ref call);
-        if (result.Object is not (null or ListObject)) Meter.Take(IteratorBytes);
+        Value result = Meter.TakeResult(RunCode(ref call));
         if (++_nativeCalls % CallsPerBackstopCheck == 0) Meter.CheckBackstop?.Invoke();
         return result;
     }
