@@ -40,9 +40,13 @@ public sealed class StoreMembershipTests
         TestNode[] nodes = await Task.WhenAll("abc".Select(alias => Task.Run(() => TestNode.StartAsync(store.Location, $"{alias}", extend: akka => akka.WithStoreMembership()))));
         await TestNode.Until(() => nodes.All(node => node.Cluster.Status.IsReady && node.Services.Membership.View.Nodes.Length == 3));
 
-        store.Execute("DELETE FROM iridium_member WHERE alias = 'c'");
+        // Unlike an eviction, this statement takes no advisory lock and can precede the node's admission, so a heartbeat can restore the row.
+        await TestNode.Until(() =>
+        {
+            store.Execute("DELETE FROM iridium_member WHERE alias = 'c'");
+            return Akka.Cluster.Cluster.Get(nodes[2].System).IsTerminated;
+        });
 
-        await TestNode.Until(() => Akka.Cluster.Cluster.Get(nodes[2].System).IsTerminated);
         await Task.WhenAll(nodes.Select(node => node.DisposeAsync().AsTask()));
         Assert.Equal(0, store.Count("iridium_member"));
     }
