@@ -3,7 +3,7 @@ using System.Runtime;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// .NET collects large objects in the background while allocation goes on, so a loop that copies one large value can grow a small
+/// .NET collects large objects in the background while allocation continues, so a loop that copies one large value can grow a small
 /// process by many times the memory limit. So can one that keeps small values just long enough for them to reach the oldest generation.
 /// This collects both in time. It changes no result and no charge.
 /// </summary>

@@ -161,7 +161,7 @@ public sealed class CompiledCodeTests
         Assert.Equal(2, versions.OfType<CompiledBody>().Count());
     }
 
-    /// <summary>The interpreter that runs <c>fail</c> for <c>middle</c> goes on to run the handler in <c>outer</c>, which is compiled.</summary>
+    /// <summary>The interpreter that runs <c>fail</c> for <c>middle</c> then runs the handler in <c>outer</c>, which is compiled.</summary>
     [Fact]
     public void A_failure_in_native_code_spills_a_frame_below_the_one_that_entered_compiled_code()
     {
