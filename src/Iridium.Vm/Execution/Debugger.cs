@@ -96,7 +96,7 @@ public sealed class Debugger : IEngine
         int[] integers = machine.Registers.ToArray();
         double[] floats = machine.FloatRegisters.ToArray();
         bool flag = machine.EqualFlag;
-        Value[] values = machine.Values?.CurrentRegisters.ToArray() ?? [];
+        Value[] values = machine.Values?.CurrentRegisters ?? [];
         int? depth = machine.Values?.Depth;
         RunResult result = Interpreter.Step(machine, 1, effects);
         if (_trace.Count == _traceLength) _trace.Dequeue();

@@ -13,7 +13,7 @@ internal static unsafe partial class ValueInterpreter
     {
         Op* op = machine.Next;
         long budget = machine.Budget;
-        ref Value r = ref machine.Stack[machine.Base];
+        ref Value r = ref machine.Window;
         Value result;
         int test;
 
@@ -265,7 +265,8 @@ internal static unsafe partial class ValueInterpreter
                         goto Result;
                     if (callee is not FunctionObject function || function.Body.PlainArguments != count || !TryPush(machine, op, function.Body))
                         goto case Special.CallNamed;
-                    r = ref first;
+                    r = ref Item(machine.Stack, machine.Base);
+                    if (!Unsafe.AreSame(ref r, ref first)) CopyArguments(ref r, ref first, count);
                     FillFrame(ref r, function);
                     budget += (byte*)function.Body.Start - (byte*)op - Op.Bytes;
                     op = function.Body.Start;
@@ -318,7 +319,9 @@ internal static unsafe partial class ValueInterpreter
             {
                 ref Frame frame = ref machine.FrameOf(machine.Depth--);
                 machine.Base = frame.CallerBase;
-                r = ref Item(machine.Stack, frame.CallerBase);
+                ref Frame caller = ref Unsafe.Subtract(ref frame, 1);
+                caller.FirstMoved = 0;
+                r = ref machine.InterpretedWindow(ref caller, frame.CallerBase);
                 // A newly constructed object is already in its register.
                 if (frame.Kind == ReturnKind.Store) Put(ref At(ref r, frame.Call->A), result);
                 frame.Kind = ReturnKind.Store;
@@ -342,7 +345,7 @@ internal static unsafe partial class ValueInterpreter
         Performed:
             budget = machine.Budget;
             // The stack might have been reallocated.
-            r = ref Item(machine.Stack, machine.Base);
+            r = ref machine.InterpretedWindow(ref machine.FrameOf(machine.Depth), machine.Base);
             op++;
             continue;
 
@@ -353,10 +356,14 @@ internal static unsafe partial class ValueInterpreter
             if (machine.FrameOf(machine.Depth).Locals is not null) return;
             op = machine.Next;
             budget = machine.Budget;
-            r = ref Item(machine.Stack, machine.Base);
+            r = ref machine.InterpretedWindow(ref machine.FrameOf(machine.Depth), machine.Base);
             goto Arrive;
         }
     }
+
+    /// <summary>A generator's registers are not on the machine's stack, where the frame of its callee begins.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static void CopyArguments(ref Value to, ref Value from, int count) => CopyRange(ref to, ref from, count);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool AreIntegers(ref Value r, Op* op) => At(ref r, op->B).IsInteger && At(ref r, op->C).IsInteger;

@@ -200,7 +200,7 @@ internal static unsafe partial class FastPaths
     {
         ref Value items = ref ItemsToUnpack(machine, source, count);
         if (Unsafe.IsNullRef(ref items)) return false;
-        for (int index = 0; index < count; index++) Copy(ref Unsafe.Add(ref first, index), ref Unsafe.Add(ref items, index));
+        CopyRange(ref first, ref items, count);
         return true;
     }
 }

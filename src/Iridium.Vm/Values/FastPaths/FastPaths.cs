@@ -41,6 +41,13 @@ internal static unsafe partial class FastPaths
         Unsafe.AsRef(in to.Bits) = from.Bits;
     }
 
+    /// <summary>Copies consecutive registers.</summary>
+    [MethodImpl(Inlined)]
+    public static void CopyRange(ref Value to, ref Value from, int count)
+    {
+        for (nint index = 0; index < count; index++) Copy(ref Unsafe.Add(ref to, index), ref Unsafe.Add(ref from, index));
+    }
+
     /// <inheritdoc cref="Copy"/>
     [MethodImpl(Inlined)]
     public static void Put(ref Value to, Value value)

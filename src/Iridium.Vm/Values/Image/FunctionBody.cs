@@ -26,7 +26,7 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     /// <summary>The fuel for copying the captured cells into a frame. It is 0 for an ordinary closure.</summary>
     public readonly int CellsFuel = code.Captures.Length / 32 * 2;
 
-    /// <summary>The fuel for copying a generator's registers into a frame and back. It is 0 for an ordinary generator.</summary>
+    /// <summary>The fuel for copying a generator's registers into compiled code and back. It is 0 for an ordinary generator.</summary>
     public readonly int ResumeFuel = code.Registers / WideFrame * 8;
 
     /// <summary>Whether a call can cost more than its instruction. Fast paths charge nothing, so they must leave it to the machine.</summary>
@@ -81,9 +81,11 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
 
     public readonly bool MakesGenerator = code.IsGenerator || code.IsCoroutine;
 
+    /// <summary>Whether the function has a name with the <see cref="ValueMachine.ResumablePrefix"/>.</summary>
+    public readonly bool MayRewind = code.Name.StartsWith(ValueMachine.ResumablePrefix, StringComparison.Ordinal);
+
     /// <summary>Whether this is a generator whose saved registers matter only once it is suspended. See <see cref="LoopBody"/>.</summary>
-    public readonly bool MayYieldInPlace = code.IsGenerator && !code.IsCoroutine && code.Registers < WideFrame
-        && !code.Name.StartsWith(ValueMachine.ResumablePrefix, StringComparison.Ordinal);
+    public bool MayYieldInPlace => AllowsDirectResumption && !MayRewind;
 
     /// <summary>The index of the function's first inline cache.</summary>
     public int FirstCache { get; set; }
@@ -111,7 +113,7 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
             foreach (ref Op op in ops) NameAssignments += op.Plain == Opcode.Setname ? 1 : 0;
             _live = Liveness.Of(this);
             if (MakesGenerator && _live is not null) _kept = CountKept(_live);
-            Specializer.Specialize(ops, Program.Constants, _live, mayRewind: Code.Name.StartsWith(ValueMachine.ResumablePrefix, StringComparison.Ordinal));
+            Specializer.Specialize(ops, Program.Constants, _live, MayRewind);
             _isReady = true;
             bool isPlain = Code.Parameters.Length == Code.Positional && CellsFuel == 0 && !MakesGenerator;
             // Only now can a call take the fast path.

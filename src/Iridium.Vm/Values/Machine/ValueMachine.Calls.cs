@@ -20,7 +20,7 @@ public sealed unsafe partial class ValueMachine
     {
         ref Value callee = ref Register(op->A);
         if (callee.Ref is ClassObject { IsBuiltIn: false } type && TryCreateRecord(op, type, ref callee) is { } isDone) return isDone;
-        if (FrameOf(Depth).Locals is null) return CallOnStack(op, callee);
+        if (FrameOf(Depth).UsesStack) return CallOnStack(op, callee);
         MoveArguments(ref FrameOf(Depth), op);
         if (!CallOnStack(op, callee)) return false;
         FrameOf(Depth).FirstMoved = 0;
@@ -286,7 +286,9 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Continues after the calling instruction rather than after the RETURN.</summary>
     private bool Continue(bool done)
     {
-        if (done) Next++;
+        if (!done) return false;
+        FrameOf(Depth).FirstMoved = 0;
+        Next++;
         return false;
     }
 

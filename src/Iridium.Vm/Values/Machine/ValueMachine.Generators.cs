@@ -1,12 +1,11 @@
 using System.Runtime.CompilerServices;
-using System.Runtime.InteropServices;
 using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
 
 /// <remarks>
-/// Generators and coroutines. A running generator has an ordinary frame. When it yields, the registers that have changed are
-/// stored in the object.
+/// Generators and coroutines. A running generator has an ordinary frame, but its registers stay in the object, so resuming and
+/// suspending it copies nothing. See <see cref="Frame.InPlace"/>.
 /// </remarks>
 public sealed unsafe partial class ValueMachine
 {
@@ -43,8 +42,7 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     internal const string ResumablePrefix = "lasting_";
 
-    internal bool IsResumable(GeneratorObject generator) => Program.Modules[generator.Body.Code.Module].IsLibrary
-        && generator.Body.Code.Name.StartsWith(ResumablePrefix, StringComparison.Ordinal);
+    internal bool IsResumable(GeneratorObject generator) => generator.Body.MayRewind && Program.Modules[generator.Body.Code.Module].IsLibrary;
 
     private bool ResumeRequested(ReturnKind kind)
     {
@@ -117,18 +115,24 @@ public sealed unsafe partial class ValueMachine
     private bool Reopen(ReturnKind kind, GeneratorObject generator)
     {
         int window = Frames[Depth].Top;
-        Value[] registers = generator.Registers;
         Meter.Debt += generator.Body.ResumeFuel;
-        EnsureStack(window + registers.Length);
-        int kept = generator.Body.KeptAt(generator.Instruction);
-        Copy(ref FastPaths.Item(registers, 0), ref Stack[window], kept);
-        if (!Push(kind, window, registers.Length)) return false;
+        EnsureStack(window + generator.Body.Registers);
+        if (!Push(kind, window, generator.Body.Registers)) return false;
         ref Frame frame = ref Frames[Depth];
-        frame.Generator = generator;
-        frame.IsSpecial = true;
+        Attach(ref frame, generator);
         if (generator.Handled is not null) SetHandled(ref frame, generator.Handled);
-        generator.IsRunning = true;
         return true;
+    }
+
+    /// <summary>Makes the frame that has just been pushed run a generator.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private void Attach(ref Frame frame, GeneratorObject generator)
+    {
+        frame.Generator = generator;
+        frame.IsSpecial = generator.IsRunning = true;
+        // The registers of the last yield are the state that an exception rewinds to.
+        if (generator.Body.MayRewind) CopyKept(generator, ref Stack[Base], ref FastPaths.Item(generator.Registers, 0));
+        else frame.InPlace = generator.Registers;
     }
 
     /// <summary>
@@ -168,13 +172,9 @@ public sealed unsafe partial class ValueMachine
         frame.CallerBase = Base;
         frame.Top = top;
         frame.Kind = kind;
-        frame.IsSpecial = true;
-        frame.Generator = generator;
-        generator.IsRunning = true;
         (Base, Depth) = (window, depth);
-        ref Value r = ref FastPaths.Item(Stack, window);
-        Copy(ref FastPaths.Item(generator.Registers, 0), ref r, body.KeptAt(generator.Instruction));
-        Next = ResumptionOf(generator, ref r);
+        Attach(ref frame, generator);
+        Next = ResumptionOf(generator, ref InterpretedWindow(ref frame, window));
         Budget = budget + ((byte*)Next - (byte*)op) - Op.Bytes;
         return true;
     }
@@ -210,7 +210,7 @@ public sealed unsafe partial class ValueMachine
         if (budget - loop->E <= (long)(op + 1) || frame.Handled is not null || frame.Generator is not { Body.MayYieldInPlace: true, Handled: null } generator)
             return 0;
         Value* locals = Unsafe.Subtract(ref frame, 1).Locals;
-        ref Value caller = ref locals is null ? ref Stack[frame.CallerBase] : ref *locals;
+        ref Value caller = ref locals is null ? ref InterpretedWindow(ref Unsafe.Subtract(ref frame, 1), frame.CallerBase) : ref *locals;
         if (FastPaths.At(ref caller, loop->B).Ref != generator) return 0;
         ref Value item = ref FastPaths.At(ref caller, loop->A);
         // If the body declines, the regular YIELD stores the same item.
@@ -240,7 +240,8 @@ public sealed unsafe partial class ValueMachine
         Next = op;
         Budget = budget;
         while (Depth >= outermost) Suspend();
-        FastPaths.Put(ref Register(Next++->A), item);
+        FastPaths.Put(ref Register(Next->A), item);
+        Continue(done: true);
         return true;
     }
 
@@ -254,7 +255,7 @@ public sealed unsafe partial class ValueMachine
             : Continue(Finish(kind, value));
     }
 
-    /// <summary>Saves the current frame into its generator.</summary>
+    /// <summary>Pops the frame of a generator that yields.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private ReturnKind Suspend()
     {
@@ -263,21 +264,16 @@ public sealed unsafe partial class ValueMachine
         generator.Instruction = (int)(Next - generator.Body.Start);
         if (generator.Handled != frame.Handled) generator.Handled = frame.Handled;
         generator.IsRunning = false;
-        Value[] registers = generator.Registers;
-        int kept = generator.Body.KeptAt(generator.Instruction);
-        Copy(ref Window, ref MemoryMarshal.GetReference(registers.AsSpan(0, kept)), kept);
+        // A traversal of the heap replaces the array of a running generator.
+        if (frame.InPlace is null) CopyKept(generator, ref FastPaths.Item(generator.Registers, 0), ref Window);
+        else if (generator.Registers != frame.InPlace) generator.Registers = frame.InPlace;
         return Pop();
     }
 
-    /// <summary>
-    /// Most registers hold the same objects from one resumption to the next and need no write barrier.
-    /// </summary>
-    /// <remarks>When inlined, this loop runs out of CPU registers (benchmark <c>generators</c>).</remarks>
+    /// <summary>Copies the registers that a generator needs at its suspension point.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static void Copy(ref Value from, ref Value to, int count)
-    {
-        for (nint index = 0; index < count; index++) FastPaths.Copy(ref Unsafe.Add(ref to, index), ref Unsafe.Add(ref from, index));
-    }
+    private static void CopyKept(GeneratorObject generator, ref Value to, ref Value from) =>
+        FastPaths.CopyRange(ref to, ref from, generator.Body.KeptAt(generator.Instruction));
 
     /// <summary>Handles a generator's return: a loop ends, and a call of <c>next</c> raises StopIteration.</summary>
     private bool FinishGenerator(ReturnKind kind, Value result)

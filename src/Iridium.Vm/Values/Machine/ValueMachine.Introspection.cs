@@ -147,8 +147,8 @@ public sealed unsafe partial class ValueMachine
     /// <summary>The index in the image of the next instruction.</summary>
     internal int Instruction => (int)(Next - Program.Ops);
 
-    /// <summary>The registers of the current frame.</summary>
-    internal ReadOnlySpan<Value> CurrentRegisters => Stack.AsSpan(Base..Frames[Depth].Top);
+    /// <summary>A copy of the registers of the current frame.</summary>
+    internal Value[] CurrentRegisters => [.. Enumerable.Range(0, CountRegisters(Depth)).Select(register => RegisterOf(Depth, register))];
 
     /// <summary>Whether the next instruction is an unconditional jump.</summary>
     internal bool IsAtJump => Next->Plain == Opcode.Jump;

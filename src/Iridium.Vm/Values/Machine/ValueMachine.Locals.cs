@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace Iridium.Vm.Values;
 
-/// <remarks>Where a frame's registers are: on the machine's stack, or in the <see cref="Locals"/> of compiled code.</remarks>
+/// <remarks>Where a frame's registers are: on the machine's stack, in a generator, or in the <see cref="Locals"/> of compiled code.</remarks>
 public sealed unsafe partial class ValueMachine
 {
     /// <summary>The address on the thread's stack below which compiled code makes no calls, or 0 while none is running.</summary>
@@ -29,13 +29,19 @@ public sealed unsafe partial class ValueMachine
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal ref Value Register(ushort distance)
     {
-        Value* locals = FrameOf(Depth).Locals;
-        return ref locals is null ? ref Stack[Base + (distance >> 4)] : ref locals[distance >> 4];
+        ref Frame frame = ref FrameOf(Depth);
+        return ref FastPaths.At(ref frame.Locals is not null ? ref *frame.Locals : ref InterpretedWindow(ref frame, Base), distance);
     }
+
+    /// <summary>The first register of a frame that has no locals.</summary>
+    /// <param name="first">Where the frame begins on the machine's stack.</param>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal ref Value InterpretedWindow(ref Frame frame, int first) =>
+        ref frame.InPlace is { } registers ? ref FastPaths.Item(registers, 0) : ref FastPaths.Item(Stack, first);
 
     /// <summary>Returns a register of any active frame by its number.</summary>
     private ref Value RegisterOf(int depth, int register) =>
-        ref Frames[depth].HasLocal(register) ? ref Frames[depth].Locals[register] : ref Stack[BaseOf(depth) + register];
+        ref Frames[depth].IsOffStack(register) ? ref Unsafe.Add(ref Frames[depth].OffStack, register) : ref Stack[BaseOf(depth) + register];
 
     private int BaseOf(int depth) => depth == Depth ? Base : Frames[depth + 1].CallerBase;
 
@@ -47,8 +53,11 @@ public sealed unsafe partial class ValueMachine
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal ref Value Adopt(Value* locals)
     {
-        FrameOf(Depth).Locals = locals;
-        return ref FastPaths.Item(Stack, Base);
+        ref Frame frame = ref FrameOf(Depth);
+        ref Value first = ref InterpretedWindow(ref frame, Base);
+        frame.Locals = locals;
+        frame.InPlace = null;
+        return ref first;
     }
 
     /// <summary>Moves a frame's registers back to the machine's stack, because its compiled code exits.</summary>
@@ -56,7 +65,7 @@ public sealed unsafe partial class ValueMachine
     {
         ref Frame frame = ref Frames[depth];
         Span<Value> registers = Stack.AsSpan(BaseOf(depth), CountRegisters(depth));
-        for (int register = 0; register < registers.Length && frame.HasLocal(register); register++) FastPaths.Copy(ref registers[register], ref frame.Locals[register]);
+        for (int register = 0; register < registers.Length && frame.IsOffStack(register); register++) FastPaths.Copy(ref registers[register], ref frame.Locals[register]);
         frame.Locals = null;
         frame.FirstMoved = 0;
     }
@@ -70,12 +79,11 @@ public sealed unsafe partial class ValueMachine
         return false;
     }
 
-    /// <summary>Moves the arguments of a CALLV from the locals to the machine's stack, where they can be bound and become a frame.</summary>
+    /// <summary>Moves the arguments of a CALLV to the machine's stack, where they can be bound and become a frame.</summary>
     private void MoveArguments(ref Frame frame, Op* op)
     {
         int first = op->A / Op.Bytes + 1, end = first + op->B + (op->C != 0 ? 1 : 0);
-        ref Value window = ref Stack[Base];
-        for (int register = first; register < end; register++) FastPaths.Copy(ref Unsafe.Add(ref window, register), ref frame.Locals[register]);
+        FastPaths.CopyRange(ref Stack[Base + first], ref Unsafe.Add(ref frame.OffStack, first), end - first);
         frame.FirstMoved = (ushort)first;
     }
 
@@ -94,9 +102,10 @@ public sealed unsafe partial class ValueMachine
             for (int register = 0; register < body.Registers + Locals.Spare; register++)
             {
                 bool isDead = register >= count || register >= body.Variables && register != result && !IsLive(body, depth, instruction, register);
-                if (register < count && (isDead || frame.HasLocal(register)) && !IsArgument(first + register)) Stack[first + register] = default;
-                if (frame.Locals is not null && (isDead || !frame.HasLocal(register)) && !(isCalling && register > result && frame.Locals + register < _argumentsEnd))
-                    frame.Locals[register] = default;
+                if (register < count && (isDead || frame.IsOffStack(register)) && !IsArgument(first + register)) Stack[first + register] = default;
+                if (!isDead && frame.IsOffStack(register)) continue;
+                if (register < frame.InPlace?.Length) frame.InPlace[register] = default;
+                if (frame.Locals is not null && !(isCalling && register > result && frame.Locals + register < _argumentsEnd)) frame.Locals[register] = default;
             }
         }
         int top = Frames[Depth].Top;

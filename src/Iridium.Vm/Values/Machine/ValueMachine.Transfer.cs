@@ -25,7 +25,11 @@ public sealed unsafe partial class ValueMachine
         if (other.IsSuspended)
         {
             (Stack, Frames, Depth, Base, _handling) = ([.. other.Stack], [.. other.Frames], other.Depth, other.Base, other._handling);
-            for (int depth = 1; depth <= Depth; depth++) Frames[depth].Call = Relocate(Frames[depth].Call);
+            foreach (ref Frame frame in Frames.AsSpan(1, Depth))
+            {
+                frame.Call = Relocate(frame.Call);
+                frame.InPlace = frame.InPlace?.ToArray();
+            }
             Next = Relocate(other.Next);
             (Stopped, Request, _replyKind) = (other.Stopped, other.Request, other._replyKind);
             (HasPending, _pendingKind, _callee, _arguments, _keywords) = (other.HasPending, other._pendingKind, other._callee, other._arguments, other._keywords);

@@ -10,7 +10,7 @@ internal sealed class GeneratorObject : HeapObject
 
     internal FunctionBody Body;
 
-    /// <summary>The frame's registers at the last yield. Dead registers can hold anything.</summary>
+    /// <summary>The frame's registers. Dead ones can hold anything, and so can all while the generator runs.</summary>
     internal Value[] Registers;
 
     /// <summary>The instruction to resume at, relative to the function.</summary>
