@@ -52,7 +52,7 @@ internal static class Iterables
         if (source.Ref is not (IteratorObject or NativeIterator { IsPlain: true, Class.IsBuiltIn: true } or string))
             return TryTake(ref call, source, out ReadOnlySpan<Value> items) ? new ListObject(call.Meter, items) : null;
         Value iterator = call.Machine.TryIterate(source);
-        var list = new ListObject(call.Meter, 8);
+        var list = new ListObject(call.Meter, ListObject.CapacityFor(iterator) is > 0 and var known ? known : 8);
         while (call.Machine.TryNext(iterator, out Value item))
         {
             call.Work(1);

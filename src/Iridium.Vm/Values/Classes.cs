@@ -60,6 +60,7 @@ internal static class Classes
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ClassObject Of(Value value) => value.Object is { } item ? item.Class : OfInline(value.Ref);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ClassObject OfInline(object? tag) =>
         tag is string ? Str : tag == Value.IntegerTag ? Int : tag == Value.FloatTag ? Float : tag == Value.BooleanTag ? Bool : None;
 

@@ -95,6 +95,7 @@ internal sealed class CodePoints
         IsPair(text, offset) ? text.Substring(offset, 2) : Of(text[offset]);
 
     /// <summary>Returns a single code unit as a string.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static string Of(char unit) => unit < Latin.Length ? Latin[unit] : unit.ToString();
 
     /// <summary>Whether a surrogate pair begins at an offset.</summary>

@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace Iridium.Vm.Values;
 
@@ -16,6 +17,7 @@ internal struct CompoundHash(int count, bool isOrdered)
 
     private ulong _state = isOrdered ? Prime5 : 0;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Add(long item)
     {
         ulong bits = (ulong)item;
@@ -27,6 +29,7 @@ internal struct CompoundHash(int count, bool isOrdered)
     public static long OfLength(int length) => length ^ (long)(Prime5 ^ 3_527_539);
 
     /// <returns>Never -1, which is not a valid hash in Python.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public readonly long Finish()
     {
         if (isOrdered) return (long)_state + OfLength(count) is not -1 and var ordered ? ordered : 1_546_275_796;

@@ -49,7 +49,11 @@ public sealed class Meter
     internal int Seed { get; set; }
 
     /// <summary>The program's cache for indexing strings by code point.</summary>
-    internal CodePoints CodePoints => _codePoints ??= new();
+    internal CodePoints CodePoints
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => _codePoints ??= new();
+    }
 
     /// <summary>The program's cache for facts about large values, or null until first use. It keeps nothing alive.</summary>
     internal ContentCache? Contents { get; set; }
@@ -100,6 +104,7 @@ public sealed class Meter
     internal Action? CheckBackstop { get; set; }
 
     /// <summary>Clears <see cref="Debt"/>, and returns what it was.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal long TakeDebt()
     {
         long debt = Debt;
@@ -160,6 +165,7 @@ public sealed class Meter
     internal void Receive(long bytes) => Used = Math.Min(_limit, Used + bytes);
 
     /// <summary>Whether the bytes fit under the limit without a recount.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal bool HasRoom(long bytes) => Used + bytes <= _limit;
 
     /// <summary>
@@ -191,6 +197,7 @@ public sealed class Meter
     }
 
     /// <summary>Allocation is work too. Charging it here means that no native function can forget to.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void ChargeAllocation(long bytes)
     {
         TotalBytes += bytes;

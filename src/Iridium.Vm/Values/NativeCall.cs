@@ -49,6 +49,7 @@ internal ref struct NativeCall
     }
 
     /// <summary>Whether the argument was passed or has a default.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public readonly bool Has(int index) => this[index].IsBound;
 
     /// <summary>Returns an argument that is a <c>str</c> or an instance of a <c>str</c> subclass.</summary>

@@ -12,16 +12,16 @@ internal sealed record NativeParameters(
     public int Count => Names.Length;
 
     /// <summary>The minimum number of positional arguments for which binding only has to append defaults.</summary>
-    private readonly int _minArguments = TakesRest || TakesKeywords ? int.MaxValue : Array.LastIndexOf(Required, true) + 1;
+    public int MinArguments { get; } = TakesRest || TakesKeywords ? int.MaxValue : Array.LastIndexOf(Required, true) + 1;
 
-    /// <summary>Whether <see cref="TryComplete"/> would succeed within a number of registers.</summary>
-    public bool NeedsOnlyDefaults(int count, int room) => count >= _minArguments && count <= Positional && Defaults.Length <= room;
+    /// <summary>Whether a call by position needs only its <c>*rest</c> collected and defaults appended.</summary>
+    public bool CollectsOnlyRest { get; } = TakesRest && !TakesKeywords && Array.LastIndexOf(Required, true) < Positional;
 
     /// <summary>Appends defaults to arguments that were all passed by position.</summary>
     /// <returns>False if the call needs full binding.</returns>
     public bool TryComplete(Span<Value> arguments, ref int count)
     {
-        if (count < _minArguments || count > Positional) return false;
+        if (count < MinArguments || count > Positional) return false;
         Value[] defaults = Defaults;
         for (; count < defaults.Length; count++) FastPaths.Copy(ref arguments[count], ref defaults[count]);
         return true;

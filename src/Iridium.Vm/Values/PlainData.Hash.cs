@@ -57,6 +57,7 @@ internal static partial class PlainData
         return hash == -1 ? -2 : hash;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static long HashInteger(long number)
     {
         long hash = number is > -Modulus and < Modulus ? number : number % Modulus;
@@ -77,6 +78,7 @@ internal static partial class PlainData
     internal static long Combine(long hash, long item, bool isOrdered) =>
         isOrdered ? (long)Mix((ulong)(hash * 31 + item)) : hash + (long)Mix((ulong)item ^ 0xE703_7ED1_A0B4_28DB);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong Mix(ulong value)
     {
         ulong high = Math.BigMul(value, 0xA076_1D64_78BD_642F, out ulong low);

@@ -28,9 +28,9 @@ internal static partial class PlainData
         return order != Undecided || TryOrder(meter, left, right, comparison, 0, out holds);
     }
 
-    private const int Undecided = 2;
+    private const int Undecided = HeapObject.Unordered;
 
-    /// <summary>Orders the usual sort keys: numbers, short strings, and short tuples of those.</summary>
+    /// <summary>Orders the usual sort keys: numbers, short strings, dates, and short tuples of those.</summary>
     /// <returns>-1, 0, 1, or <see cref="Undecided"/> for any other values.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int CompareSimple(Meter meter, Value left, Value right) =>
@@ -41,8 +41,13 @@ internal static partial class PlainData
     {
         if (left.IsInteger && right.IsInteger) return left.Bits < right.Bits ? -1 : left.Bits > right.Bits ? 1 : 0;
         if (left.Ref is string { Length: < 64 } text) return right.Ref is string other ? CompareStrings(text, other) : Undecided;
-        return (left.IsFloat || left.IsIntegral) && (right.IsFloat || right.IsIntegral) ? CompareNumbers(left, right) : Undecided;
+        return (left.IsFloat || left.IsIntegral) && (right.IsFloat || right.IsIntegral) ? CompareNumbers(left, right) : CompareFreely(left, right);
     }
+
+    /// <summary>Orders two dates, decimals or similar objects of one built-in type. See <see cref="HeapObject.CompareFreely"/>.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal static int CompareFreely(Value left, Value right) =>
+        left.Object is { } item && right.Object is { } other && item.Shape == other.Shape && item.Class.IsBuiltIn ? item.CompareFreely(other) : Undecided;
 
     private static int CompareTuples(Meter meter, TupleObject left, TupleObject right)
     {

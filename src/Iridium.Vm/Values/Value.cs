@@ -75,7 +75,11 @@ public readonly struct Value
     public bool IsBoolean => Ref == BooleanTag;
 
     /// <summary>Whether the value is a 64-bit <c>int</c> or a <c>bool</c>, which counts as 0 or 1.</summary>
-    public bool IsIntegral => Ref == IntegerTag || Ref == BooleanTag;
+    public bool IsIntegral
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => Ref == IntegerTag || Ref == BooleanTag;
+    }
 
     /// <summary>The value as a float. Valid only if <see cref="IsFloat"/> is true.</summary>
     public double Float => BitConverter.Int64BitsToDouble(Bits);

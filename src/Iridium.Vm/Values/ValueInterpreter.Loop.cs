@@ -174,7 +174,7 @@ internal static unsafe partial class ValueInterpreter
                     result = new Value(NewTuple(machine, ref At(ref r, op->B), op->D), 0);
                     goto Result;
                 case (byte)Opcode.List:
-                    result = new Value(NewList(machine, ref At(ref r, op->B), op->D), 0);
+                    result = new Value(op->E == 0 ? NewList(machine, ref At(ref r, op->B), op->D) : NewListFor(machine, At(ref r, op[op->E].B)), 0);
                     goto Result;
                 case (byte)Opcode.Cell:
                     result = new Value(NewCell(machine, At(ref r, op->A)), 0);

@@ -26,6 +26,35 @@ public sealed class AgreementTests
         Assert.Equal(Run(Verify(source), 100_000), Run(Verify(source, _ => true), 100_000));
     }
 
+    /// <summary>A restored frame has its registers on the machine's stack instead, and must count and call alike.</summary>
+    [Fact]
+    public void A_generator_runs_on_its_own_registers()
+    {
+        var limits = Vm.Isa.Limits.Default with { HeapBytes = 200_000 };
+        VerifiedImage image = Verify("""
+            def twice(text, count=2): return text * count
+            def texts(start):
+                for number in range(start, start + 12):
+                    yield twice(str.upper.__call__("a" * 9_000), count=max(1, 2, key=abs)) + twice(f"{number}")
+            def outer(): yield from texts(5)
+            for text in outer(): print(text[-4:])
+            """);
+        var machine = new Machine(image, limits);
+        int inPlace = 0;
+        while (!machine.State.Ended)
+        {
+            Machine restored = Snapshot.Restore(Snapshot.Take(machine), image, limits).Machine!;
+            Assert.Equal(Interpreter.Step(restored, 1, []), Interpreter.Step(machine, 1, []));
+            Assert.Equal(Snapshot.Take(restored), Snapshot.Take(machine));
+            Frame frame = machine.Values!.Frames[machine.Values.Depth];
+            if (frame.Generator is null) continue;
+            Assert.NotNull(frame.InPlace);
+            inPlace++;
+        }
+        Assert.Equal(Stop.Halted, machine.State.Stop);
+        Assert.NotEqual(0, inPlace);
+    }
+
     /// <summary>When the thread's stack is too deep, the interpreter continues a compiled function and cannot enter its code again.</summary>
     [Fact]
     public void A_full_native_stack_does_not_move_the_end_of_a_slice()

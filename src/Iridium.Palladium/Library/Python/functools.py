@@ -226,7 +226,8 @@ class cached_property:
             return self
         if self.attrname is None:
             raise TypeError("Cannot use cached_property instance without calling __set_name__ on it.")
-        if not hasattr(instance, "__dict__"):
+        # Asking for __dict__ makes an instance keep its attributes in a dict, which is slower.
+        if hasattr(type(instance), "__slots__") and not hasattr(instance, "__dict__"):
             raise TypeError(
                 f"No '__dict__' attribute on {type(instance).__name__!r} instance to cache {self.attrname!r} property.")
         if hasattr(self, "__set__"):

@@ -91,6 +91,13 @@ internal sealed unsafe partial class BodyCompiler
     {
         switch (op->Plain)
         {
+            case Opcode.List when op->E != 0:
+                return Attempt(otherwise =>
+                {
+                    Load(Argument.Machine);
+                    LoadValue(op[op->E].B);
+                    SetCreated(nameof(FastPaths.NewListFor), otherwise);
+                });
             case Opcode.Tuple when op->D is > 0 and <= FastPaths.FreeItems:
             case Opcode.List when op->D <= FastPaths.FreeItems:
                 Load(Argument.Machine);

@@ -196,7 +196,9 @@ internal sealed unsafe partial class BodyCompiler
     {
         Load(Argument.Machine);
         Load(_body.Start + index);
-        CallMachine(_body.Start[index].Plain == Opcode.Callv ? nameof(ValueMachine.PerformCall) : nameof(ValueMachine.Perform));
+        bool isBinary = _body.Start[index].Plain is >= Opcode.Addv and <= Opcode.Addiv;
+        if (isBinary) Pointer(0);
+        CallMachine(isBinary ? nameof(ValueMachine.PerformBinary) : _body.Start[index].Plain == Opcode.Callv ? nameof(ValueMachine.PerformCall) : nameof(ValueMachine.Perform));
         ContinueIfDone(index);
     }
 

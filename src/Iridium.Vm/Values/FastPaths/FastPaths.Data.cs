@@ -139,6 +139,11 @@ internal static unsafe partial class FastPaths
         count <= FreeItems && machine.Meter.TryTakeFreely(ListObject.BytesFor(count))
             ? new ListObject(count == 0 ? [] : ToArray(MemoryMarshal.CreateReadOnlySpan(ref first, count))) : null;
 
+    /// <summary>LIST before a loop that appends one item for each of an iterator's.</summary>
+    public static ListObject? NewListFor(ValueMachine machine, Value iterator) =>
+        ListObject.CapacityFor(iterator) is var capacity && machine.Meter.TryTakeFreely(ListObject.BytesFor(capacity))
+            ? new ListObject(capacity == 0 ? [] : new Value[capacity]) { Length = 0 } : null;
+
     public static TupleObject? NewTuple(ValueMachine machine, ref Value first, int count) =>
         count is > 0 and <= FreeItems && machine.Meter.TryTakeFreely(TupleObject.BytesFor(count))
             ? new TupleObject(MemoryMarshal.CreateReadOnlySpan(ref first, count)) : null;
@@ -177,13 +182,7 @@ internal static unsafe partial class FastPaths
     {
         long bytes = TupleObject.BytesFor(2);
         // The second item can be a new tuple itself.
-        bool isTaken = machine.Meter.HasRoom(2 * bytes) && source switch
-        {
-            IteratorObject iterator => iterator.TryTakePair(ref first, ref Unsafe.Add(ref first, 1)),
-            GeneratorObject => false,
-            NativeIterator native => native.TryTakePair(machine.Meter, ref first, ref Unsafe.Add(ref first, 1)),
-            _ => false,
-        };
+        bool isTaken = machine.Meter.HasRoom(2 * bytes) && new Value(source, 0).Object?.TryTakePair(machine.Meter, ref first, ref Unsafe.Add(ref first, 1)) == true;
         if (isTaken) machine.Meter.TakeFromRoom(bytes);
         return isTaken;
     }

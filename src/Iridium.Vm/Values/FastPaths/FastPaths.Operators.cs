@@ -104,6 +104,7 @@ internal static unsafe partial class FastPaths
         return true;
     }
 
+    [MethodImpl(Inlined)]
     public static bool IsLarge(ref Value number) => number.Ref == Value.IntegerTag && Math.Abs(number.Bits / 2) >= 1L << 52;
 
     [MethodImpl(Inlined)]
@@ -143,6 +144,7 @@ internal static unsafe partial class FastPaths
     [MethodImpl(MethodImplOptions.NoInlining)]
     public static int TestOrder(ref Value x, ref Value y, int outcomes) => Test(Relate(ref x, ref y, isEquality: false), outcomes);
 
+    [MethodImpl(Inlined)]
     private static int Test(int relation, int outcomes) => relation == Unknown ? -1 : (relation & outcomes) != 0 ? 1 : 0;
 
     [MethodImpl(Inlined)]
@@ -162,12 +164,15 @@ internal static unsafe partial class FastPaths
 
     private static int RelateObjects(Value x, Value y, bool isEquality)
     {
+        if (x.Ref is string text && y.Ref is string other) return isEquality && text.Length != other.Length ? Unequal : Unknown;
         if (x.Ref is TupleObject left) return y.Ref is TupleObject right ? RelateTuples(left, right, isEquality) : Unknown;
+        if (PlainData.CompareFreely(x, y) is not HeapObject.Unordered and var order) return order < 0 ? Less : order > 0 ? Greater : Equal;
         if (isEquality && RelateByIdentity(x, y) is not Unknown and var relation) return relation;
         (Value a, Value b) = (PlainValueOf(x), PlainValueOf(y));
         return a.IsBoolean || b.IsBoolean || a.Ref != x.Ref || b.Ref != y.Ref ? RelateScalars(a, b, isEquality) : Unknown;
 
         // A member of an IntEnum or StrEnum compares as its value.
+        [MethodImpl(Inlined)]
         static Value PlainValueOf(Value value) =>
             value.Ref is InstanceObject { Payload.IsBound: true } item && !item.Class.Has(Comparisons) ? item.Payload : value;
     }
@@ -199,6 +204,7 @@ internal static unsafe partial class FastPaths
         return IsOnlyItself(x) && (IsOnlyItself(y) || y.Object is null) || IsOnlyItself(y) && x.Object is null
             ? x.Ref == y.Ref ? Equal : Unequal : Unknown;
 
+        [MethodImpl(Inlined)]
         static bool IsOnlyItself(Value value) => value.IsNone
             || value.Ref is InstanceObject { Payload.IsBound: false } item && !item.Class.Has(ClassTraits.Equality | ClassTraits.Inequality);
     }

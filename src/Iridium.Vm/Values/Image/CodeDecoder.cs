@@ -19,7 +19,7 @@ internal static class CodeDecoder
 
     /// <summary>Whether an instruction has an inline cache.</summary>
     public static bool HasCache(Opcode opcode) =>
-        opcode is Opcode.Getattr or Opcode.Setattr or Opcode.Method or Opcode.Special or Opcode.Prelude;
+        opcode is Opcode.Getattr or Opcode.Setattr or Opcode.Method or Opcode.Special or Opcode.Prelude or Opcode.Dict;
 
     private static Op Decode(ReadOnlySpan<byte> bytes, int index)
     {

@@ -32,6 +32,9 @@ internal struct Op
     /// <summary>Operand D. For a jump target, the distance in bytes of decoded operations.</summary>
     public int D;
 
-    /// <summary>For a member lookup, the index of its inline cache. For an ITER, 1 if only a loop sees its result.</summary>
+    /// <summary>
+    /// For a member lookup or a DICT, the index of its inline cache. For an ITER, 1 if only a loop sees its result. For a LIST that a loop fills with
+    /// one item in each iteration, the number of instructions to that loop's NEXT.
+    /// </summary>
     public int E;
 }

@@ -74,6 +74,9 @@ internal static class Specializer
                 case Opcode.Iter:
                     op.E = live is not null && !mayRewind && FeedsLoop(ops, index, live) ? 1 : 0;
                     break;
+                case Opcode.List:
+                    op.E = op.D == 0 ? DistanceToFillingLoop(ops[index..]) : 0;
+                    break;
                 case Opcode.Next:
                     LoopBodies.Classify(ops, index);
                     break;
@@ -98,6 +101,22 @@ internal static class Specializer
             if (op.Plain != Opcode.Unbind && op is not { Plain: Opcode.List or Opcode.Set or Opcode.Dict, D: 0 }) break;
         }
         return false;
+    }
+
+    /// <summary>Finds the NEXT of the list comprehension that an empty LIST begins, if it has no condition. Otherwise returns 0.</summary>
+    private static int DistanceToFillingLoop(ReadOnlySpan<Op> ops)
+    {
+        const int MaxDistance = 8, MaxBody = 200;
+        int next = 1;
+        while (next < ops.Length && next < MaxDistance && ops[next].Plain == Opcode.Unbind) next++;
+        if (next == ops.Length || ops[next].Plain != Opcode.Next) return 0;
+        int last = next + ops[next].D / Op.Bytes - 1;
+        if (last - next is < 2 or > MaxBody || ops[last - 1].Plain != Opcode.Append || ops[last - 1].A != ops[0].A) return 0;
+        for (int index = 0; index < next; index++)
+            if (ops[index].A == ops[next].B) return 0;
+        for (int index = next + 1; index < last; index++)
+            if (ops[index].Plain is Opcode.Jump or Opcode.Jumpf or Opcode.Jumpt && index + ops[index].D / Op.Bytes == next) return 0;
+        return next;
     }
 
     private static void Load(ref Op op, Value constant)

@@ -76,6 +76,9 @@ internal sealed class InlineCache
     /// <summary>The member's name if the shape does not tell whether the object has such an attribute itself; otherwise null.</summary>
     public string? OwnName;
 
+    /// <summary>For a DICT, the keys of its first execution.</summary>
+    public HashTable.Layout? Layout;
+
     public InlineCache? Next;
 
     /// <summary>The index of the slot, tuple item, dict entry or module variable.</summary>
@@ -123,6 +126,7 @@ internal sealed class InlineCache
     }
 
     /// <summary>Does what METHOD does, or returns false with no change if <see cref="Read"/> would not succeed.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool TryLoadCallee(ValueMachine machine, Value target, ref Value callee)
     {
         HeapObject? item = target.Object;

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Runtime.CompilerServices;
+using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
 
@@ -78,10 +79,34 @@ internal sealed class LibraryIndex
         return members.TryGet(name, out Value member) || !members.IsIncomplete ? member : Of(type).GetValueOrDefault(name);
     }
 
+    /// <summary>Returns the method that a binary operator calls first on a built-in type, if it has exactly two parameters.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public (NativeFunction? Method, ReturnKind Kind) OperatorOf(ClassObject type, Opcode operation, bool isInPlace)
+    {
+        TypeMembers members = MembersOf(type);
+        return (members.Operators ??= FindOperators(type))[2 * (operation - Opcode.Addv) + (isInPlace ? 1 : 0)];
+    }
+
+    private (NativeFunction?, ReturnKind)[] FindOperators(ClassObject type)
+    {
+        var operators = new (NativeFunction?, ReturnKind)[2 * (Opcode.Addiv - Opcode.Addv)];
+        for (int index = 0; index < operators.Length; index++)
+        {
+            OperatorNames names = OperatorNames.Of((Opcode)((int)Opcode.Addv + index / 2));
+            bool isInPlace = index % 2 == 1 && Find(type, names.InPlace).IsBound;
+            // Adding to a total has its own rules.
+            if (type != RunningTotal.Type && Find(type, isInPlace ? names.InPlace : names.Method).Ref is NativeFunction { IsMethod: true, ParameterCount: 2 } method
+                && method.NeedsOnlyDefaults(2, 2))
+                operators[index] = (method, isInPlace ? ReturnKind.InPlace : ReturnKind.Operator);
+        }
+        return operators;
+    }
+
     /// <summary>Finds a built-in function or type, or returns an unbound value.</summary>
     public Value FindBuiltIn(string name) =>
         _builtIns.TryGet(name, out Value value) ? value : _library.BuiltIns.GetValueOrDefault(name);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public TypeMembers MembersOf(ClassObject type) => type.BuiltInMembers is { } known && known.Index == this ? known : Attach(type);
 
     private TypeMembers Attach(ClassObject type) =>
@@ -95,7 +120,11 @@ internal sealed class LibraryIndex
     }
 
     /// <summary>A built-in type's members in one library. Types are shared by all libraries of a process.</summary>
-    internal sealed record TypeMembers(LibraryIndex Index, NameMap Members, NativeFunction? Maker);
+    internal sealed record TypeMembers(LibraryIndex Index, NameMap Members, NativeFunction? Maker)
+    {
+        /// <summary>For each binary operator, its method and that of its augmented assignment. Null until first use.</summary>
+        public (NativeFunction?, ReturnKind)[]? Operators { get; set; }
+    }
 
     public FrozenDictionary<string, Value> Of(ClassObject type) =>
         _members.TryGetValue(type, out FrozenDictionary<string, Value>? members) ? members : _members.GetOrAdd(type, Collect(type));

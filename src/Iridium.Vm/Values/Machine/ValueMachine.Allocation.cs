@@ -18,7 +18,7 @@ public sealed unsafe partial class ValueMachine
 
     private bool MakeList(Op* op)
     {
-        Register(op->A) = new ListObject(Meter, Registers(op, op->D));
+        Register(op->A) = op->E == 0 ? new ListObject(Meter, Registers(op, op->D)) : new ListObject(Meter, ListObject.CapacityFor(Register(op[op->E].B)));
         return true;
     }
 
@@ -47,13 +47,14 @@ public sealed unsafe partial class ValueMachine
         var dict = new DictObject(Meter);
         dict.Reserve(Meter, op->D);
         ReadOnlySpan<Value> pairs = Registers(op, 2 * op->D);
+        if (pairs.IsEmpty || FastPaths.CacheOf(this, op->E).Layout?.TryFill(dict, pairs) == true) return Finish(ReturnKind.Store, dict);
         for (int index = 0; index < pairs.Length; index += 2)
         {
             if (!dict.TrySet(Meter, pairs[index], pairs[index + 1]))
                 return Invoke(ReturnKind.Store, PreludeFunction("make_dict"), pairs.ToArray());
         }
-        Register(op->A) = dict;
-        return true;
+        if (FastPaths.CacheOf(this, op->E) == InlineCache.Empty) NewCache(op, null).Layout = HashTable.Layout.Of(dict);
+        return Finish(ReturnKind.Store, dict);
     }
 
     /// <summary>Creates a function that captures cells from the current frame.</summary>

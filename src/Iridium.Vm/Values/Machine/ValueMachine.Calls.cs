@@ -64,7 +64,7 @@ public sealed unsafe partial class ValueMachine
     private bool Invoke(ReturnKind kind, Value callee, ReadOnlySpan<Value> arguments)
     {
         (int window, int count) = (Frames[Depth].Top, arguments.Length);
-        if (callee.Ref is NativeFunction { TakesClass: false } small && small.Parameters.NeedsOnlyDefaults(count, FewArguments.Count))
+        if (callee.Ref is NativeFunction { TakesClass: false } small && small.NeedsOnlyDefaults(count, FewArguments.Count))
             return RunWithFewArguments(kind, small, arguments);
         EnsureStack(window + count);
         FastPaths.CopyAll(arguments, Stack.AsSpan(window));

@@ -22,6 +22,15 @@ public sealed unsafe partial class ValueMachine
         return Execute(op) && SettleAfter(op);
     }
 
+    /// <summary>Executes any of ADDV … ADDIV.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    internal bool PerformBinary(Op* op, Value* locals)
+    {
+        Next = op;
+        Meter.BeginInstruction();
+        return Binary(op, ref *locals) && SettleAfter(op);
+    }
+
     /// <summary>Executes any CALLV.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     internal bool PerformCall(Op* op)
@@ -46,8 +55,23 @@ public sealed unsafe partial class ValueMachine
             Locals.Store(callee, result);
             return true;
         }
-        return native.Parameters.NeedsOnlyDefaults(count, room) && !(native.FastPath == FastPath.Next && first->Ref is GeneratorObject)
-            ? RunInLocals(op, native, callee, first, count) : PerformCall(op);
+        return native.NeedsOnlyDefaults(count, room) && !(native.FastPath == FastPath.Next && first->Ref is GeneratorObject)
+            ? RunInLocals(op, native, callee, first, count) : PerformWithRest(op, native, callee, first, count, room);
+    }
+
+    /// <summary>Continues <see cref="PerformNative"/> for a function such as <c>max</c> or <c>str.format</c>, if collecting its arguments is free.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private bool PerformWithRest(Op* op, NativeFunction native, Value* callee, Value* first, int count, int room)
+    {
+        int named = native.Parameters.Positional;
+        if (!native.Parameters.CollectsOnlyRest || native.TakesClass || count < named || count >= FreeArguments || native.ParameterCount > room
+            || !Meter.HasRoom(TupleObject.BytesFor(count - named)))
+            return PerformCall(op);
+        Next = op;
+        Meter.BeginInstruction();
+        Meter.Take(TupleObject.BytesFor(count - named));
+        Locals.Store(first + named, new TupleObject(MemoryMarshal.CreateReadOnlySpan(ref first[named], count - named)));
+        return CompleteInLocals(op, native, callee, first, named + 1);
     }
 
     /// <summary>Like <see cref="PerformNative"/>, for a class.</summary>
@@ -66,7 +90,7 @@ public sealed unsafe partial class ValueMachine
                 return SettleAfter(op);
             }
         }
-        if (!maker.Parameters.NeedsOnlyDefaults(count + 1, room + 1)) return PerformCall(op);
+        if (!maker.NeedsOnlyDefaults(count + 1, room + 1)) return PerformCall(op);
         Locals.Store(first - 1, type);
         return RunInLocals(op, maker, callee, first - 1, count + 1);
     }
@@ -76,7 +100,13 @@ public sealed unsafe partial class ValueMachine
     {
         Next = op;
         Meter.BeginInstruction();
-        for (Value[] defaults = native.Parameters.Defaults; count < defaults.Length; count++) Locals.Store(first + count, defaults[count]);
+        return CompleteInLocals(op, native, result, first, count);
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private bool CompleteInLocals(Op* op, NativeFunction native, Value* result, Value* first, int count)
+    {
+        for (; count < native.ParameterCount; count++) Locals.Store(first + count, native.Parameters.Defaults[count]);
         _argumentsEnd = first + count;
         Value value = RunBound(native, ref *first, count);
         if (!value.IsBound) return CompleteWithOutcome(ReturnKind.Store) && SettleAfter(op);

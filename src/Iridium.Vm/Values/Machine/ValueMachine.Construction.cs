@@ -10,7 +10,7 @@ public sealed unsafe partial class ValueMachine
             return count < FreeArguments ? Construct(ReturnKind.Store, type, window, count, TupleObject.Empty) : Invoke(ReturnKind.Store, type, window, count, TupleObject.Empty);
         if (maker.FastPath != FastPath.None && CreateInline(maker.FastPath, type, Stack.AsSpan(window, count)) is { IsBound: true } made)
             return Finish(ReturnKind.Store, made);
-        if (!maker.Parameters.NeedsOnlyDefaults(count + 1, Margin))
+        if (!maker.NeedsOnlyDefaults(count + 1, Margin))
         {
             PutFirst(type, window, count);
             return Run(ReturnKind.Store, maker, window, count + 1, TupleObject.Empty);

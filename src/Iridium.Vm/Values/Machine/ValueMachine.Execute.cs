@@ -56,7 +56,7 @@ public sealed unsafe partial class ValueMachine
             case Opcode.Getname or Opcode.Setname or Opcode.Delname:
                 return UseNamespace(op);
             case >= Opcode.Addv and <= Opcode.Addiv:
-                return Binary(op);
+                return Binary(op, ref Window);
             case Opcode.Neg or Opcode.Pos or Opcode.Invert:
                 return Unary(op);
             case Opcode.Notv:

@@ -118,7 +118,7 @@ public sealed unsafe partial class ValueMachine
         if (source.Ref is GeneratorObject or NativeIterator { IsPlain: false }
             || TryIterate(source) is not { IsBound: true } iterator)
             return null;
-        var items = new ListObject(Meter);
+        var items = new ListObject(Meter, ListObject.CapacityFor(iterator));
         while (TryNext(iterator, out Value item))
         {
             Meter.Work(1);

@@ -101,6 +101,13 @@ public sealed unsafe partial class ValueMachine
     {
         if (native.Receiver is { } receiver && !IsValidReceiver(native, receiver, first) && FindInvalidReceiver(native, receiver, first) is { } wrong)
             return Raise(ErrorKind.TypeError, wrong);
+        return RunChecked(native, ref first, count);
+    }
+
+    /// <summary>Runs a function whose arguments are bound, and whose receiver is known to be valid.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private Value RunChecked(NativeFunction native, ref Value first, int count)
+    {
         if (native.Price != 0) Meter.Work(native.Price);
         var call = new NativeCall(this, ref first, count, native);
         Value result = Meter.TakeResult(RunCode(ref call));

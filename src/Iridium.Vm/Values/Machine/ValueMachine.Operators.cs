@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
@@ -9,6 +10,7 @@ namespace Iridium.Vm.Values;
 /// </remarks>
 public sealed unsafe partial class ValueMachine
 {
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private (Value Left, Value Right) Operands(Op* op)
     {
         if (op->Plain != Opcode.Addiv) return (Register(op->B), Register(op->C));
@@ -22,11 +24,32 @@ public sealed unsafe partial class ValueMachine
 
     private static OperatorNames NamesOf(Op* op) => OperatorNames.Of(IsMinus(op) ? Opcode.Subv : op->Plain);
 
-    private bool Binary(Op* op)
+    /// <param name="r">The registers of the current frame.</param>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private bool Binary(Op* op, ref Value r)
+    {
+        // Decimals, dates and sets. Between operands of one built-in type, the left one's method is always tried first.
+        if (op->Plain != Opcode.Addiv && FastPaths.At(ref r, op->B).Object is { } item && item.Shape == FastPaths.At(ref r, op->C).Object?.Shape
+            && item.Class.IsBuiltIn && _index.OperatorOf(item.Class, op->Plain, IsInPlace(op)) is ({ } method, var kind))
+            return RunOperator(kind, method, item, FastPaths.At(ref r, op->C));
+        return BinaryOfAny(op, ref r);
+    }
+
+    /// <summary>Does what <see cref="RunWithFewArguments"/> does, for a method of the left operand's own type that has two parameters.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private bool RunOperator(ReturnKind kind, NativeFunction method, Value left, Value right)
+    {
+        Span<Value> arguments = [left, right];
+        Value result = RunChecked(method, ref arguments[0], arguments.Length);
+        if (!result.IsBound) RuntimeHelpers.EnsureSufficientExecutionStack();
+        return Complete(kind, result);
+    }
+
+    private bool BinaryOfAny(Op* op, ref Value r)
     {
         // The library's methods would charge for the result, so single-stepping would cost more than the engines
         // charge.
-        if (FastPaths.Arithmetic(ref Window, op)) return true;
+        if (FastPaths.Arithmetic(ref r, op)) return true;
         if (op->Plain == Opcode.Addv && (op->D & 2) != 0 && TryGrow(op)) return true;
         (Value left, Value right) = Operands(op);
         if (op->Plain == Opcode.Addv && left.Ref is string a && right.Ref is string b) return Join(op, a, b);

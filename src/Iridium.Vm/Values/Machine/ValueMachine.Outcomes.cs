@@ -174,6 +174,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>Delivers a result to the waiting instruction at <see cref="Next"/>.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool Finish(ReturnKind kind, Value result)
     {
         if (kind is not (ReturnKind.Store or ReturnKind.Next)

@@ -126,7 +126,11 @@ internal sealed class ClassObject : HeapObject
     internal bool HasUserOrdering => Has(ClassTraits.Ordering);
 
     /// <summary>Whether the class overrides <c>__class__</c>, as proxies do.</summary>
-    internal bool OverridesClass => !IsBuiltIn && Has(ClassTraits.ClassOverride);
+    internal bool OverridesClass
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => !IsBuiltIn && Has(ClassTraits.ClassOverride);
+    }
 
     /// <summary>Whether the class or an ancestor has nonempty <c>__slots__</c>.</summary>
     internal bool HasSlots =>
@@ -141,6 +145,7 @@ internal sealed class ClassObject : HeapObject
     /// <summary>The shape of an instance that has no attributes yet.</summary>
     internal Shape EmptyShape { get; }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool IsSubclassOf(ClassObject other)
     {
         foreach (ClassObject one in Mro)

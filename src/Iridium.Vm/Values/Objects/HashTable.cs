@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Iridium.Vm.Values;
 
 /// <summary>
@@ -66,8 +68,10 @@ internal abstract partial class HashTable : HeapObject
     internal void ChargeForDeletedEntries(Meter meter) => meter.Work((_used - Count) / 16);
 
     /// <summary>Whether the entry at an index exists and has not been deleted.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool IsAt(int index) => (uint)index < (uint)_used && _entries[index].Key.IsBound;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public Value KeyAt(int index) => _entries[index].Key;
 
     /// <summary>Finds a key without running user code.</summary>
@@ -85,8 +89,15 @@ internal abstract partial class HashTable : HeapObject
     }
 
     /// <summary>Like <see cref="TryFind(Meter, Value, out int)"/>, for a key of another table, whose hash is known.</summary>
-    internal bool TryFindFrom(Meter meter, HashTable other, int place, out int index) =>
-        other._seed == _seed ? TryFind(meter, other._entries[place].Key, other._entries[place].Hash, out index) : TryFind(meter, other.KeyAt(place), out index);
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal bool TryFindFrom(Meter meter, HashTable other, int place, out int index)
+    {
+        ref Entry entry = ref other._entries[place];
+        if (other._seed != _seed) return TryFind(meter, entry.Key, out index);
+        index = FirstNearby(entry.Hash);
+        return index == -1 || index >= 0 && entry.Key.Ref is string { Length: <= FreeLength } text && _entries[index].Key.Ref is string found && FastPaths.AreEqual(text, found)
+            || TryFind(meter, entry.Key, entry.Hash, out index);
+    }
 
     public bool Contains(string key) => Find(key) >= 0;
 
@@ -247,6 +258,7 @@ internal abstract partial class HashTable : HeapObject
         if (capacity > WithoutBuckets) Index();
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private protected ref Value Item(int index) => ref _entries[index].Item;
 
     /// <summary>Adds a key that is known to be absent.</summary>
@@ -275,17 +287,19 @@ internal abstract partial class HashTable : HeapObject
     }
 
     /// <summary>Fills a new table with the entries of another, which is much faster than adding them one by one.</summary>
+    /// <param name="room">The number of keys that will be added next.</param>
     /// <returns>False, with no change, if this table is not new or the other is mostly empty.</returns>
-    internal bool TryCopyFrom(Meter meter, HashTable other)
+    internal bool TryCopyFrom(Meter meter, HashTable other, int room = 0)
     {
-        int capacity = other._entries.Length;
-        if (_entries.Length > 0 || other._used != other.Count || other.Count * 2 < capacity || _seed != other._seed || GetType() != other.GetType())
+        if (_entries.Length > 0 || other._used != other.Count || other.Count * 2 < other._entries.Length || _seed != other._seed || GetType() != other.GetType())
             return false;
+        int capacity = Math.Max(other._entries.Length, other.Count + room);
         meter.Take(EntryBytes * capacity);
         _entries = new Entry[capacity];
         other._entries.AsSpan(0, other._used).CopyTo(_entries);
-        _buckets = other._buckets is null ? null : [.. other._buckets];
         (_used, Count, _hasLinkedStrings) = (other._used, other.Count, other._hasLinkedStrings);
+        if (capacity <= other._buckets?.Length) _buckets = [.. other._buckets];
+        else if (capacity > WithoutBuckets) Index();
         return true;
     }
 
@@ -305,6 +319,7 @@ internal abstract partial class HashTable : HeapObject
         return true;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private ref int BucketOf(int hash) => ref _buckets![hash & (_buckets.Length - 1)];
 
     private void SkipDeletedEntries()
@@ -361,6 +376,7 @@ internal abstract partial class HashTable : HeapObject
             if (_entries[index].Key.IsBound) Link(index);
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void Link(int index)
     {
         ref Entry entry = ref _entries[index];
@@ -371,6 +387,7 @@ internal abstract partial class HashTable : HeapObject
         link = index + 1;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private ref int LinkAfterStrings(int hash, out int strings)
     {
         ref int link = ref BucketOf(hash);
@@ -389,6 +406,7 @@ internal abstract partial class HashTable : HeapObject
     /// <summary>
     /// Mixes consecutive values and multiples across all bits, because buckets use only the low bits.
     /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int Fold(long hash) => (int)((ulong)hash * 0x9E37_79B9_7F4A_7C15 >> 32);
 
     private struct Entry

@@ -22,7 +22,11 @@ internal sealed class InstanceObject : HeapObject
     /// <summary>
     /// The underlying <c>str</c>, <c>int</c>, <c>float</c>, <c>bytes</c> or similar value, or an unbound value.
     /// </summary>
-    public Value Payload => _payload is null ? default : _payload.Value;
+    public Value Payload
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => _payload is null ? default : _payload.Value;
+    }
 
     /// <summary>
     /// Returns the size of a new instance, which has room for as many attributes as earlier instances of its class.

@@ -153,6 +153,7 @@ internal sealed class IteratorObject : HeapObject
     /// <summary>
     /// Gets the next item if that costs neither fuel nor memory. Otherwise returns false with no change.
     /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal bool TryTakePlain(ref Value item)
     {
         Value next = TakePlain();
@@ -216,8 +217,17 @@ internal sealed class IteratorObject : HeapObject
         return true;
     }
 
-    /// <inheritdoc cref="NativeIterator.TryTakePair"/>
-    internal bool TryTakePair(ref Value first, ref Value second)
+    internal override long KnownItems => Kind switch
+    {
+        IteratorKind.Range => Expected,
+        IteratorKind.List or IteratorKind.Tuple => (Source.Object?.PlainLength ?? 0) - Position,
+        IteratorKind.String => (Source.String?.Length ?? 0) - Position,
+        >= IteratorKind.Keys and <= IteratorKind.Members => Expected - Step,
+        IteratorKind.ReversedList or IteratorKind.ReversedTuple => Position,
+        _ => 0,
+    };
+
+    internal override bool TryTakePair(Meter meter, ref Value first, ref Value second)
     {
         if (Kind != IteratorKind.Pairs || Source.Ref is not DictObject dict || !TryCountKey(dict)) return false;
         Value key = dict.KeyAt((int)Position);
@@ -226,6 +236,7 @@ internal sealed class IteratorObject : HeapObject
         return true;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool TryCountKey(HashTable table)
     {
         if (table.Count != Expected || Step >= Expected || !table.IsAt((int)Position)) return false;

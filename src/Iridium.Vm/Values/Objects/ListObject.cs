@@ -49,6 +49,9 @@ internal sealed class ListObject : HeapObject
     /// <summary>Returns the size of a list with the given capacity.</summary>
     public static long BytesFor(long count) => 80 + 16 * count;
 
+    /// <summary>The capacity for collecting an iterator's items. It is limited, because the loop can end early with an exception.</summary>
+    public static int CapacityFor(Value iterator) => (int)Math.Clamp(iterator.Object?.KnownItems ?? 0, 0, 4096);
+
     /// <summary>Appends an item.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Add(Meter meter, Value item)

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Iridium.Vm.Values;
 
 /// <summary>
@@ -11,6 +13,9 @@ internal delegate Value Native(ref NativeCall call);
 /// </summary>
 internal sealed class NativeFunction : HeapObject
 {
+    /// <summary>Copies of facts in <see cref="Parameters"/>, which save every call a chain of loads.</summary>
+    private readonly int _minArguments, _maxArguments;
+
     /// <summary>Creates a native function.</summary>
     /// <param name="name">The Python name.</param>
     /// <param name="parameters">
@@ -26,6 +31,7 @@ internal sealed class NativeFunction : HeapObject
         Mark = Shared;
         Name = LibraryStrings.Share(name);
         Parameters = NativeParameters.Parse(parameters);
+        (_minArguments, _maxArguments, ParameterCount) = (Parameters.MinArguments, Parameters.Positional, Parameters.Count);
         Code = code;
         TakesClass = Parameters.Names is ["cls", ..];
     }
@@ -41,6 +47,12 @@ internal sealed class NativeFunction : HeapObject
     public string Owner { get; internal set; } = "";
 
     internal NativeParameters Parameters { get; }
+
+    internal int ParameterCount { get; }
+
+    /// <summary>Whether <see cref="NativeParameters.TryComplete"/> would succeed within a number of registers.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal bool NeedsOnlyDefaults(int count, int room) => count >= _minArguments && count <= _maxArguments && ParameterCount <= room;
 
     internal Native Code { get; }
 

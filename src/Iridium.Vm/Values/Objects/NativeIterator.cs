@@ -11,11 +11,6 @@ internal abstract class NativeIterator(ClassObject @class) : LibraryObject(@clas
     /// <summary>Returns the next item. An unbound result, with nothing raised or deferred, means the end.</summary>
     public abstract Value Next(ref NativeCall call);
 
-    /// <summary>
-    /// Gets both items of the next tuple if that is free and cannot fail. Otherwise returns false with no change.
-    /// </summary>
-    internal virtual bool TryTakePair(Meter meter, ref Value first, ref Value second) => false;
-
     /// <summary>Returns the next item if that costs no fuel and cannot fail. Otherwise returns an unbound value with no change.</summary>
     /// <remarks>It may take the memory of one small tuple. <see cref="Next"/> must begin with it, so that both have the same price.</remarks>
     internal virtual Value TakePlain(Meter meter) => default;

@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace Iridium.Vm.Values;
 
@@ -112,6 +113,7 @@ internal sealed class RunningTotal(Value start) : LibraryObject(Type)
         return true;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static double Add(double total, double number, ref double compensation)
     {
         double sum = total + number;

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Iridium.Palladium.Library.Formatting;
 using Iridium.Vm.Values;
 
@@ -29,7 +30,11 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
 
     public override long Bytes => 112 + 16L * _ring.Length;
 
-    public ref Value this[int index] => ref _ring[(_first + index) & (_ring.Length - 1)];
+    public ref Value this[int index]
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => ref _ring[(_first + index) & (_ring.Length - 1)];
+    }
 
     public override void VisitFields(IFieldVisitor fields)
     {

@@ -92,6 +92,8 @@ internal sealed class DateObject : DayObject
         return true;
     }
 
+    internal override int CompareFreely(HeapObject other) => other is DateObject date ? _day.CompareTo(date._day) : Unordered;
+
     public override bool TryCompare(Meter meter, Value other, out int order)
     {
         order = other.Ref is DateObject date ? _day.CompareTo(date._day) : 0;

@@ -88,6 +88,9 @@ internal sealed class DateTimeObject : DayObject
         return true;
     }
 
+    internal override int CompareFreely(HeapObject other) =>
+        other is DateTimeObject moment && moment._zone == _zone ? _microseconds.CompareTo(moment._microseconds) : Unordered;
+
     public override bool TryCompare(Meter meter, Value other, out int order)
     {
         order = 0;

@@ -84,9 +84,12 @@ internal sealed class TimeDeltaObject : LibraryObject
         return true;
     }
 
+    internal override int CompareFreely(HeapObject other) => other is not TimeDeltaObject duration ? Unordered
+        : _days != duration._days ? _days.CompareTo(duration._days) : _microseconds.CompareTo(duration._microseconds);
+
     public override bool TryCompare(Meter meter, Value other, out int order)
     {
-        order = other.Ref is TimeDeltaObject duration ? _days != duration._days ? _days.CompareTo(duration._days) : _microseconds.CompareTo(duration._microseconds) : 0;
+        order = other.Ref is TimeDeltaObject duration ? CompareFreely(duration) : 0;
         return other.Ref is TimeDeltaObject;
     }
 

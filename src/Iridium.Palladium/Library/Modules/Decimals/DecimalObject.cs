@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Decimals;
@@ -57,7 +58,11 @@ internal sealed class DecimalObject : LibraryObject
     public BigInteger Digits => PlainData.Integer(_digits);
 
     /// <summary>The coefficient of a finite number if it has at most 18 digits; otherwise -1. See <see cref="SmallDecimals"/>.</summary>
-    public long SmallDigits => _kind == (int)DecimalKind.Finite && _digits.IsInteger && _digits.Bits < SmallDecimals.Limit ? _digits.Bits : -1;
+    public long SmallDigits
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => _kind == (int)DecimalKind.Finite && _digits.IsInteger && _digits.Bits < SmallDecimals.Limit ? _digits.Bits : -1;
+    }
 
     public long Exponent => _exponent;
 
@@ -173,6 +178,9 @@ internal sealed class DecimalObject : LibraryObject
         equal = Of(other) is { } number && Compare(Charge(meter), number.Charge(meter)) == 0;
         return true;
     }
+
+    internal override int CompareFreely(HeapObject other) =>
+        other is DecimalObject number && SmallDecimals.TryAlign(this, number, out long first, out long second) ? first.CompareTo(second) : Unordered;
 
     public override bool TryCompare(Meter meter, Value other, out int order)
     {

@@ -20,16 +20,20 @@ internal static class BisectModule
         long low = call.Integer(2);
         if (low < 0) return call.Raise(ErrorKind.ValueError, "lo must be non-negative");
         Value high = call[3].IsNone ? Value.None : call.Integer(3);
-        if (!call[4].IsNone || TrySearch(call.Meter, call[0], call[1], low, high, isRight) is not (>= 0 and var place) || inserts && call[0].Ref is not ListObject)
-            return call.Defer("bisect_items", call[0], call[1], low, high, call[4], isRight, inserts);
+        Value wanted = inserts ? KeyOf(ref call, call[1]) : call[1];
+        if (!wanted.IsBound || TrySearch(ref call, call[0], wanted, low, high, isRight) is not (>= 0 and var place) || inserts && call[0].Ref is not ListObject)
+            return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("bisect_items", call[0], call[1], low, high, call[4], isRight, inserts) : default;
         if (!inserts) return place;
         var list = (ListObject)call[0].Ref!;
         list.Insert(call.Meter, (int)Math.Min(place, list.Count), call[1]);
         return Value.None;
     }
 
+    /// <returns>An unbound value if the key function needs the machine, or has raised an exception.</returns>
+    private static Value KeyOf(ref NativeCall call, Value item) => call[4].IsNone ? item : DirectCalls.TryApply(ref call, call[4], item);
+
     /// <returns>The index, or -1 if user code is needed or the range exceeds the sequence.</returns>
-    private static long TrySearch(Meter meter, Value sequence, Value item, long low, Value end, bool isRight)
+    private static long TrySearch(ref NativeCall call, Value sequence, Value item, long low, Value end, bool isRight)
     {
         if (sequence.Ref is not (ListObject { Class.IsBuiltIn: true } or TupleObject { Class.IsBuiltIn: true })) return -1;
         ReadOnlySpan<Value> items = sequence.Ref is ListObject list ? list.Items : ((TupleObject)sequence.Ref!).Items;
@@ -37,11 +41,12 @@ internal static class BisectModule
         if (high > items.Length) return -1;
         while (low < high)
         {
-            meter.Work(1);
+            call.Work(1);
             int middle = (int)((low + high) / 2);
-            (Value left, Value right) = isRight ? (item, items[middle]) : (items[middle], item);
+            if (KeyOf(ref call, items[middle]) is not { IsBound: true } key) return -1;
+            (Value left, Value right) = isRight ? (item, key) : (key, item);
             bool isLess = left.Bits < right.Bits;
-            if (!(left.IsInteger && right.IsInteger) && !PlainData.TryLess(meter, left, right, out isLess)) return -1;
+            if (!(left.IsInteger && right.IsInteger) && !PlainData.TryLess(call.Meter, left, right, out isLess)) return -1;
             if (isLess == isRight) high = middle;
             else low = middle + 1;
         }

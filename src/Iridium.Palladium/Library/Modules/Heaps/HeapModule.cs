@@ -1,3 +1,4 @@
+using System.Numerics;
 using System.Runtime.CompilerServices;
 using Iridium.Vm.Values;
 
@@ -81,63 +82,51 @@ internal static class HeapModule
     {
         Span<Value> items = heap.Items;
         Value item = items[top];
-        place = top;
-        try
+        int hole = top;
+        call.Work(BitOperations.Log2((uint)(items.Length / (top + 1))));
+        for (int child = 2 * top + 1; child < items.Length; child = 2 * hole + 1)
         {
-            for (int child = 2 * top + 1; child < items.Length; child = 2 * place + 1)
+            if (child + 1 < items.Length)
             {
-                call.Work(1);
-                if (child + 1 < items.Length)
+                if (!TryLessQuickly(items[child], items[child + 1], out bool less))
                 {
-                    if (!TryLess(call.Meter, items[child], items[child + 1], out bool less)) return false;
-                    if (!less) child++;
+                    // A comparison can fail, and must then find every item in the heap.
+                    items[place = hole] = item;
+                    if (!PlainData.TryLess(call.Meter, items[child], items[child + 1], out less)) return false;
                 }
-                items[place] = items[child];
-                place = child;
+                child += less ? 0 : 1;
             }
+            FastPaths.Copy(ref items[hole], ref items[child]);
+            hole = child;
         }
-        finally
-        {
-            items[place] = item;
-        }
-        return TrySiftUp(ref call, heap, top, place, out place);
+        FastPaths.Put(ref items[hole], item);
+        return TrySiftUp(ref call, heap, top, hole, out place);
     }
 
     private static bool TrySiftUp(ref NativeCall call, ListObject heap, int top, int from, out int place)
     {
         Span<Value> items = heap.Items;
         Value item = items[from];
-        place = from;
-        try
+        for (place = from; place > top; place = (place - 1) / 2)
         {
-            while (place > top)
-            {
-                call.Work(1);
-                int parent = (place - 1) / 2;
-                if (!TryLess(call.Meter, item, items[parent], out bool less)) return false;
-                if (!less) break;
-                items[place] = items[parent];
-                place = parent;
-            }
-            return true;
+            call.Work(1);
+            ref Value parent = ref items[(place - 1) / 2];
+            if (!TryLessQuickly(item, parent, out bool less) && !PlainData.TryLess(call.Meter, item, parent, out less)) return false;
+            if (!less) break;
+            FastPaths.Copy(ref items[place], ref parent);
+            FastPaths.Put(ref parent, item);
         }
-        finally
-        {
-            if (place != from) items[place] = item;
-        }
+        return true;
     }
 
-    /// <summary>Most heaps hold tuples whose first items, a cost or a time, decide.</summary>
+    /// <summary>Most heaps hold numbers, or tuples whose first items, a cost or a time, decide.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static bool TryLess(Meter meter, Value left, Value right, out bool less)
+    private static bool TryLessQuickly(Value left, Value right, out bool less)
     {
         if (left.Ref is TupleObject { Count: > 0 } first && right.Ref is TupleObject { Count: > 0 } second
             && first.Shape == second.Shape && first.Shape == Classes.Tuple.EmptyShape)
-        {
-            (Value a, Value b) = (first[0], second[0]);
-            less = a.IsInteger ? a.Bits < b.Bits : a.Float < b.Float;
-            if (a.Ref == b.Ref && (a.IsInteger ? a.Bits != b.Bits : a.IsFloat && (less || b.Float < a.Float))) return true;
-        }
-        return PlainData.TryLess(meter, left, right, out less);
+            (left, right) = (first[0], second[0]);
+        less = left.IsInteger ? left.Bits < right.Bits : left.Float < right.Float;
+        return left.Ref == right.Ref && (left.IsInteger ? left.Bits != right.Bits : left.IsFloat && (less || right.Float < left.Float));
     }
 }

@@ -33,7 +33,27 @@ internal sealed class SubstitutionTemplate
         meter.WorkInBulk(text.Length / 32);
         if (!text.Contains('\\')) return text.Length == 0 ? [] : [text];
         meter.WorkInBulk(text.Length);
-        return new SubstitutionTemplate(meter, source, CodePointText.ToCodes(meter, text), program).Parse();
+        return ParseSimple(meter, text, program.Groups) ?? new SubstitutionTemplate(meter, source, CodePointText.ToCodes(meter, text), program).Parse();
+    }
+
+    /// <summary>A template is parsed for every call, and most have no escapes but <c>\1</c> to <c>\9</c>. Returns null for any other.</summary>
+    private static Value[]? ParseSimple(Meter meter, string text, int groups)
+    {
+        const int MaxLength = 64;
+        if (text.Length > MaxLength) return null;
+        int count = 0;
+        for (ReadOnlySpan<char> rest = text; !rest.IsEmpty; count++)
+        {
+            if (rest[0] == '\\' && (rest is not [_, >= '1' and <= '9', ..] or [_, _, >= '0' and <= '9', ..] || rest[1] - '0' > groups)) return null;
+            rest = rest[LengthOfPart(rest)..];
+        }
+        Value[] parts = meter.NewArray<Value>(count);
+        ReadOnlySpan<char> left = text;
+        for (int index = 0; index < count; index++, left = left[LengthOfPart(left)..])
+            parts[index] = left[0] == '\\' ? (Value)(left[1] - '0') : meter.CopyString(left[..LengthOfPart(left)]);
+        return parts;
+
+        static int LengthOfPart(ReadOnlySpan<char> rest) => rest[0] == '\\' ? 2 : rest.IndexOf('\\') is >= 0 and var end ? end : rest.Length;
     }
 
     private int Next => _position < _codes.Length ? _codes[_position] : -1;

@@ -18,6 +18,8 @@ internal sealed class EnumerateIterator(Value source, long index) : NativeIterat
 
     public override bool IsPlain => true;
 
+    internal override long KnownItems => (_source.Ref as IteratorObject)?.KnownItems ?? 0;
+
     public override void VisitFields(IFieldVisitor fields)
     {
         fields.Visit(ref _source);

@@ -15,6 +15,8 @@ internal sealed class MapIterator(Value function, Value[] sources) : NativeItera
 
     public override long Bytes => base.Bytes + 16L * _sources!.Length;
 
+    internal override long KnownItems => _sources is [{ Ref: IteratorObject only }] ? only.KnownItems : 0;
+
     public override void VisitFields(IFieldVisitor fields)
     {
         fields.Visit(ref _function);

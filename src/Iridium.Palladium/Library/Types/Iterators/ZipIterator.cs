@@ -17,6 +17,9 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
 
     public override long Bytes => base.Bytes + 16L * _sources!.Length;
 
+    internal override long KnownItems =>
+        _sources is [{ Ref: IteratorObject first }, .., { Ref: IteratorObject last }] ? Math.Min(first.KnownItems, last.KnownItems) : 0;
+
     public override void VisitFields(IFieldVisitor fields)
     {
         fields.Visit(ref _sources);
@@ -50,9 +53,16 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
     private Value End(ref NativeCall call, int ended) =>
         _isStrict && call.Machine.Outcome == NativeOutcome.Nothing ? CheckLengths(ref call, ended) : default;
 
-    internal override bool TryTakePair(Meter meter, ref Value first, ref Value second) =>
-        _sources is [{ Ref: IteratorObject left }, { Ref: IteratorObject { HasPlainItem: true } right }] && left != right
-        && left.TryTakePlain(ref first) && right.TryTakePlain(ref second);
+    internal override bool TryTakePair(Meter meter, ref Value first, ref Value second)
+    {
+        if (_sources is not [{ Ref: IteratorObject left }, { Ref: IteratorObject right }] || left == right) return false;
+        if (left is not { Kind: IteratorKind.List, Source.Ref: ListObject firsts } || right is not { Kind: IteratorKind.List, Source.Ref: ListObject seconds })
+            return right.HasPlainItem && left.TryTakePlain(ref first) && right.TryTakePlain(ref second);
+        if ((ulong)left.Position >= (ulong)firsts.Length || (ulong)right.Position >= (ulong)seconds.Length) return false;
+        FastPaths.Copy(ref first, ref firsts.Array[left.Position++]);
+        FastPaths.Copy(ref second, ref seconds.Array[right.Position++]);
+        return true;
+    }
 
     /// <summary>Implements <c>dict(zip(names, values))</c> for lists or tuples of the same length, without making the pairs.</summary>
     /// <returns>False if the caller has to take the pairs. Some of them might already be in the dict.</returns>
@@ -72,7 +82,6 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
             : iterator.Source.Ref is ListObject list ? list.Items : iterator.Source.Ref is TupleObject tuple ? tuple.Items : [];
     }
 
-    /// <summary>Checks that the other sources are also exhausted.</summary>
     internal override Value TakePlain(Meter meter) => _sources switch
     {
         [{ Ref: IteratorObject { HasPlainItem: true } a }, { Ref: IteratorObject { HasPlainItem: true } b }]
@@ -82,6 +91,7 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
         _ => default(Value),
     };
 
+    /// <summary>Checks that the other sources are also exhausted.</summary>
     private Value CheckLengths(ref NativeCall call, int ended)
     {
         if (ended > 0) return call.Raise(ErrorKind.ValueError, Describe(ended, "shorter"));

@@ -256,8 +256,12 @@ internal static class SetMembers
             Combination.Difference => left.Count,
             _ => left.Count + other.Count,
         };
-        result.Reserve(call.Meter, combination == Combination.Union ? Math.Min(most, left.Count + TableKeys.MaxReserved) : Math.Min(most, 8));
-        if (combination == Combination.Union) TryAddAll(call.Meter, result, left);
+        if (combination != Combination.Union) result.Reserve(call.Meter, Math.Min(most, 8));
+        else
+        {
+            call.Work(left.Count / 4);
+            if (!result.TryCopyFrom(call.Meter, left, room: Math.Min(other.Count, TableKeys.MaxReserved))) TryAddAll(call.Meter, result, left);
+        }
         if (combination != Combination.Union && !TryKeep(call.Meter, result, left, other, combination == Combination.Intersection))
             return call.Defer(method, left, right);
         bool addsOthers = combination is Combination.Union or Combination.SymmetricDifference;
