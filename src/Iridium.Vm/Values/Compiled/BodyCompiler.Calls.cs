@@ -89,6 +89,17 @@ internal sealed unsafe partial class BodyCompiler
             Load(_value);
             Emit(OpCodes.Ret);
         }
+        else if (_body.AllowsDirectResumption)
+        {
+            JumpUnlessDirect(indirect);
+            Load(Argument.Machine);
+            Load(_depth);
+            LoadCurrentInstruction();
+            Load(_value);
+            CallMachine(nameof(ValueMachine.TryEndGenerator));
+            Emit(OpCodes.Brfalse, indirect);
+            ReturnUnbound(DirectCall.Exhausted);
+        }
         Mark(indirect);
         Load(Argument.Machine);
         LoadCurrentInstruction();
@@ -252,7 +263,8 @@ internal sealed unsafe partial class BodyCompiler
     }
 
     /// <summary>Calls the code in <see cref="_other"/> for the callee in <see cref="_object"/>. Falls through with a result in <see cref="_value"/>.</summary>
-    private void WriteDirectCall(int index, int firstArgument, int entry)
+    /// <param name="ifExhausted">Where to continue if the callee is a generator that returns.</param>
+    private void WriteDirectCall(int index, int firstArgument, int entry, Label? ifExhausted = null)
     {
         Load(_other);
         Load(Argument.Machine);
@@ -262,7 +274,16 @@ internal sealed unsafe partial class BodyCompiler
         Load(entry);
         _il.Emit(OpCodes.Callvirt, (System.Reflection.MethodInfo)Member(typeof(BodyCode), nameof(BodyCode.Invoke)));
         Store(_value);
+        Label hasResult = NewLabel();
         Load(_value, ValueRef);
-        Emit(OpCodes.Brfalse, _noResult);
+        Emit(OpCodes.Brtrue, hasResult);
+        if (ifExhausted is { } exhausted)
+        {
+            Load(_value, ValueBits);
+            Load(DirectCall.Exhausted);
+            Emit(OpCodes.Beq, exhausted);
+        }
+        Go(_noResult);
+        Mark(hasResult);
     }
 }

@@ -185,7 +185,7 @@ internal sealed unsafe partial class BodyCompiler
         WriteCase(seen, Seen.Range, otherwise => WriteNextOfRange(index, op, ended, otherwise));
         WriteCase(seen, Seen.Generator, otherwise =>
         {
-            WriteDirectResume(index, op->B, ReturnKind.Next, otherwise);
+            WriteDirectResume(index, op->B, ReturnKind.Next, otherwise, ended);
             SetFromValue(op->A);
             Arrive(index + 1);
         });

@@ -81,7 +81,7 @@ internal sealed unsafe partial class BodyCompiler
         foreach (int register in KeptRegisters(index)) SetFromPlace(register, register);
     }
 
-    private void WriteDirectResume(int index, int register, ReturnKind kind, Label otherwise)
+    private void WriteDirectResume(int index, int register, ReturnKind kind, Label otherwise, Label? ifExhausted = null)
     {
         Require<GeneratorObject>(register, otherwise);
         if (kind == ReturnKind.Store)
@@ -92,7 +92,7 @@ internal sealed unsafe partial class BodyCompiler
         Load(_object, Field<GeneratorObject>(nameof(GeneratorObject.Body)));
         Load(Field<FunctionBody>(nameof(FunctionBody.ResumeCode)));
         Store(_other, otherwise);
-        WriteDirectCall(index, 0, DirectCall.Of(kind, 0, _body.Registers));
+        WriteDirectCall(index, 0, DirectCall.Of(kind, 0, _body.Registers), ifExhausted);
     }
 
     private void WriteYield(int index, Op* op)
@@ -139,8 +139,11 @@ internal sealed unsafe partial class BodyCompiler
         {
             JumpUnlessDirectYield(otherwise);
             RequireTag(op->A, None, otherwise);
-            WriteDirectResume(index, op->B, ReturnKind.Delegate, otherwise);
+            Label exhausted = NewLabel();
+            WriteDirectResume(index, op->B, ReturnKind.Delegate, otherwise, exhausted);
             WriteDirectYield(index);
+            Mark(exhausted);
+            Arrive(index + 1);
         });
         WritePerform(index);
     }

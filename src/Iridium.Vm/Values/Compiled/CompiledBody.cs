@@ -10,8 +10,8 @@ namespace Iridium.Vm.Values;
 /// <param name="call">For a direct call, the calling instruction.</param>
 /// <param name="entry">The instruction at which the machine's current frame continues, or a negative <see cref="DirectCall"/>.</param>
 /// <returns>
-/// What a direct call has returned or yielded. Otherwise the value is unbound: either it is <see cref="DirectCall.Declined"/>, or the
-/// machine holds the next instruction.
+/// What a direct call has returned or yielded. Otherwise the value is unbound: it is <see cref="DirectCall.Declined"/> or
+/// <see cref="DirectCall.Exhausted"/>, or the machine holds the next instruction.
 /// </returns>
 internal unsafe delegate Value BodyCode(ValueMachine machine, object? callee, Value* arguments, Op* call, int entry);
 
@@ -20,6 +20,9 @@ internal static class DirectCall
 {
     /// <summary>The <see cref="Value.Bits"/> of an unbound result if the callee has changed nothing, and the machine must make the call.</summary>
     public const long Declined = 1;
+
+    /// <summary>The <see cref="Value.Bits"/> of an unbound result if a generator has returned to a NEXT or DELEGATE, and has popped its frame.</summary>
+    public const long Exhausted = 2;
 
     /// <summary>The bits of an entry that tell whether the arguments are the parameters, in order.</summary>
     public const int SignatureMask = int.MinValue | NeedsBinding | CountMask;

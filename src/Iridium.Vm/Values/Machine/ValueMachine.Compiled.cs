@@ -302,6 +302,19 @@ public sealed unsafe partial class ValueMachine
         PopDirect(ref frame, op);
     }
 
+    /// <summary>RETURN from a generator that a NEXT or DELEGATE has resumed directly, unless it is handling an exception.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    internal bool TryEndGenerator(int depth, Op* op, Value result)
+    {
+        ref Frame frame = ref FrameOf(depth);
+        if (frame.Kind == ReturnKind.Store || frame.Handled is not null) return false;
+        if (frame.Kind == ReturnKind.Delegate) Locals.Store(FrameOf(depth - 1).Locals + frame.Call->A / Op.Bytes, result);
+        frame.Generator!.End();
+        (frame.IsSpecial, frame.Generator) = (false, null);
+        PopDirect(ref frame, op);
+        return true;
+    }
+
     /// <summary>Whether the current frame is in an <c>except</c> or <c>finally</c> block.</summary>
     internal bool IsHandling() => FrameOf(Depth).Handled is not null;
 
