@@ -328,6 +328,7 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
     {
         IExecutionState execution = Runtime.Execution;
         (long began, long fuel, bool isLive) = (Stopwatch.GetTimestamp(), execution.Fuel, Runtime.IsLive);
+        TimeSpan waitedBefore = VmThreadPool.TimeWaited;
         // The backstop must never stop the replay of what is committed.
         if (execution.Current?.Machine is { Values: not null } machine) machine.Backstop = isLive ? _backstop ??= new ThreadBackstop() : null;
         if (Runtime.CanRun) _queries?.CountSlice();
@@ -337,7 +338,9 @@ internal sealed class ProgramDriver : IRuntimeObserver, IDisposable
         _awaitsTurn = CanRun;
         // Measuring the heap can take longer than the slice, and counts against the tenant too.
         LiveBytes = Runtime.EstimateBytes();
-        _node.Turns.Complete(_ticket, Stopwatch.GetElapsedTime(began), wantsMore: _awaitsTurn);
+        // Waiting for a permit is caused by other work, so it is not charged.
+        TimeSpan waited = VmThreadPool.TimeWaited - waitedBefore;
+        _node.Turns.Complete(_ticket, Stopwatch.GetElapsedTime(began) - waited, wantsMore: _awaitsTurn);
         if (isLive) _activation.Tenant.FuelRate?.Spend(execution.Fuel - fuel + queryFuel);
     }
 

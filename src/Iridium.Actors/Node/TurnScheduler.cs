@@ -25,10 +25,7 @@ internal sealed class TurnScheduler(int threads)
     private int _granted;
     private int _longRunning;
 
-    /// <summary>The most threads that may be long-running. Each competes for the cores and may be allocating a program's whole memory limit.</summary>
-    public int MaxLongRunning { get; } = 4 * Math.Max(4, threads);
-
-    public bool CanReplaceThread => Volatile.Read(ref _longRunning) < MaxLongRunning;
+    public LongWorkPermits Permits { get; } = new(4 * Math.Max(4, threads));
 
     /// <summary>One tenant's share.</summary>
     public sealed class Account
@@ -40,6 +37,8 @@ internal sealed class TurnScheduler(int threads)
 
         /// <summary>The seconds that it may run without queuing: a quarter of a thread, and 2 ms at once.</summary>
         internal TokenBucket Immediate { get; } = new(0.25, 0.002);
+
+        internal LongWorkPermits.Account Permits { get; } = new();
 
         internal bool IsQueued { get; set; }
 
@@ -144,10 +143,10 @@ internal sealed class TurnScheduler(int threads)
     }
 
     /// <summary>
-    /// A tenant starts no slice while it has a third as many long-running threads as are still free. One tenant alone thus gets a quarter of
-    /// <see cref="MaxLongRunning"/>, and each further one leaves some for the next.
+    /// A tenant starts no slice while it has as many long-running threads as it could get permits for. This bounds the number of threads,
+    /// because the pool replaces every one that is stuck.
     /// </summary>
-    private bool IsHeld(Account account) => account.LongRunningThreads > 0 && 3 * account.LongRunningThreads >= MaxLongRunning - _longRunning;
+    private bool IsHeld(Account account) => LongWorkPermits.IsAtShare(account.LongRunningThreads, Permits.Count - _longRunning);
 
     private void Queue(Account account)
     {

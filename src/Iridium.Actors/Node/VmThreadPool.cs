@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
+using Iridium.Vm.Execution;
 
 namespace Iridium.Actors.Node;
 
@@ -6,7 +8,11 @@ namespace Iridium.Actors.Node;
 /// The threads on which a node's programs run. A native function, a snapshot or an upgrade cannot be interrupted, so a thread whose work
 /// item takes long is <em>long-running</em>: a new thread takes its place and its turn, and it exits when the item ends. It is thread-safe.
 /// </summary>
-/// <remarks>Akka.NET's dedicated pool has a fixed size, and the .NET pool adds threads only after hundreds of milliseconds.</remarks>
+/// <remarks>
+/// Every such thread is replaced. Memory is bounded by <see cref="LongWorkPermits"/> instead: a work item waits for a permit when the VM
+/// announces <see cref="LongWork"/>, and keeps it until it ends. A thread that waits is replaced like any other.
+/// Akka.NET's dedicated pool has a fixed size, and the .NET pool adds threads only after hundreds of milliseconds.
+/// </remarks>
 internal sealed class VmThreadPool : IDisposable
 {
     /// <summary>A work item that two consecutive inspections see is long-running, which is after 5 to 10 ms.</summary>
@@ -38,6 +44,9 @@ internal sealed class VmThreadPool : IDisposable
         _workers = [.. Enumerable.Range(0, threads).Select(_ => StartWorker())];
         if (hasWatchdog) new Thread(Watch) { Name = "iridium-vm-watchdog", IsBackground = true }.UnsafeStart();
     }
+
+    /// <summary>The total time that the calling thread has waited for permits.</summary>
+    public static TimeSpan TimeWaited => _current?.TimeWaited ?? TimeSpan.Zero;
 
     /// <summary>Names the program for which the calling thread runs its current work item.</summary>
     public static void RunsFor(TurnScheduler.Ticket ticket) => _current?.Ticket = ticket;
@@ -78,7 +87,7 @@ internal sealed class VmThreadPool : IDisposable
 
     private void TryReplace(ref Worker worker, long state)
     {
-        if (!_turns.CanReplaceThread || Interlocked.CompareExchange(ref worker.State, Worker.LongRunning, state) != state) return;
+        if (Interlocked.CompareExchange(ref worker.State, Worker.LongRunning, state) != state) return;
         Worker replaced = worker;
         try
         {
@@ -103,14 +112,35 @@ internal sealed class VmThreadPool : IDisposable
     private void Work(Worker worker)
     {
         _current = worker;
+        LongWork.Starting = () => AcquirePermit(worker);
         for (long state = 1; Take() is { } work; state += 2)
         {
             Interlocked.Exchange(ref worker.State, state);
             if (!_isWatched.IsSet) _isWatched.Set();
             work.Execute();
+            ReleasePermit(worker);
             if (Interlocked.Exchange(ref worker.State, state + 1) == Worker.LongRunning && HasBeenReplaced(worker, state + 1)) return;
             worker.Ticket = null;
         }
+    }
+
+    /// <remarks>This cannot deadlock: a work item takes one permit at most, and never waits for another work item.</remarks>
+    private void AcquirePermit(Worker worker)
+    {
+        if (worker.Permit is not null || worker.Ticket?.Account.Permits is not { } account) return;
+        long began = Stopwatch.GetTimestamp();
+        var granted = new TaskCompletionSource();
+        _turns.Permits.Request(account, granted.SetResult);
+        granted.Task.Wait();
+        worker.TimeWaited += Stopwatch.GetElapsedTime(began);
+        worker.Permit = (account, Stopwatch.GetTimestamp());
+    }
+
+    private void ReleasePermit(Worker worker)
+    {
+        if (worker.Permit is not var (account, grantedAt)) return;
+        worker.Permit = null;
+        _turns.Permits.Release(account, Stopwatch.GetElapsedTime(grantedAt));
     }
 
     private bool HasBeenReplaced(Worker worker, long idleState)
@@ -175,6 +205,10 @@ internal sealed class VmThreadPool : IDisposable
         public long InspectedState { get; set; }
 
         public TurnScheduler.Ticket? Ticket { get; set; }
+
+        public (LongWorkPermits.Account Account, long GrantedAt)? Permit { get; set; }
+
+        public TimeSpan TimeWaited { get; set; }
 
         /// <summary>The ticket that the scheduler was told of.</summary>
         public TurnScheduler.Ticket? LongRunningTicket { get; set; }

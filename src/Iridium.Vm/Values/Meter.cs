@@ -23,6 +23,8 @@ public sealed class Meter
     /// <summary>Fuel between two consultations of the backstop within one instruction.</summary>
     private const int CheckInterval = 1 << 16;
 
+    private const long UnlimitedBytes = long.MaxValue / 4;
+
     private readonly long _limit;
     private long _nextCheck;
     private long _unpaidBytes;
@@ -41,7 +43,7 @@ public sealed class Meter
     }
 
     /// <summary>For data that belongs to no program, such as constants. Memory is unlimited; work is limited as for one instruction.</summary>
-    public static Meter Unlimited() => new(long.MaxValue / 4, 0);
+    public static Meter Unlimited() => new(UnlimitedBytes, 0);
 
     /// <summary>
     /// The seed for string hashes. It is per program, so that untrusted input cannot be crafted to collide.
@@ -249,6 +251,8 @@ public sealed class Meter
         }
         _nextCheck = Math.Min(MaxWork, Debt + CheckInterval);
         CheckBackstop?.Invoke();
+        // Shared tables are built with an unlimited meter under a lock, where waiting could deadlock.
+        if (_limit != UnlimitedBytes) LongWork.Announce();
     }
 
     /// <summary>

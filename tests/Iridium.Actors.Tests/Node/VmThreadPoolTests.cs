@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Iridium.Actors.Node;
+using Iridium.Vm.Execution;
 using Microsoft.Extensions.DependencyInjection;
 using static Iridium.Actors.Node.TurnScheduler;
 
@@ -10,6 +11,7 @@ public sealed class VmThreadPoolTests : IDisposable
 {
     private readonly TurnScheduler _turns = new(threads: 1);
     private readonly BlockingCollection<Slice> _started = [];
+    private readonly BlockingCollection<Slice> _proceeding = [];
     private readonly ManualResetEventSlim _testEnded = new();
     private readonly VmThreadPool _pool;
     private int _granted;
@@ -41,15 +43,75 @@ public sealed class VmThreadPoolTests : IDisposable
     }
 
     [Fact]
-    public void Each_tenant_leaves_long_running_threads_for_the_next_and_the_node_has_a_limit()
-    {
-        List<Slice[]> tenants = [];
-        while (_turns.CanReplaceThread) tenants.Add(Saturate(new Account()));
-        Assert.Equal([4, 3, 3, 2, 1, 1, 1, 1], tenants.Select(slices => slices.Length));
+    public void Each_tenant_leaves_long_running_threads_for_the_next_and_every_tenant_gets_one() =>
+        Assert.Equal([4, 3, 3, 2, 1, 1, 1, 1, 1, 1], Enumerable.Range(0, 10).Select(_ => Saturate(new Account()).Length));
 
-        Slice last = Assert.Single(Saturate(new Account()));
-        last.End.Set();
-        Assert.Same(last.Thread, NextStarted().Thread);
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Forty_tenants_in_long_work_hold_up_no_other_and_only_sixteen_proceed_at_once(bool isShutDown)
+    {
+        List<Slice> slices = [];
+        for (int tenant = 0; tenant < 40; tenant++)
+        {
+            _turns.Request(new Slice(this, new Account()) { IsLongWork = true }.Ticket);
+            slices.Add(NextStarted());
+            _pool.Inspect();
+            _pool.Inspect();
+        }
+        Request(new Account(), programs: 1);
+        NextStarted().End.Set();
+        if (isShutDown) _pool.Dispose();
+
+        List<Slice> proceeding = [.. Enumerable.Range(0, 16).Select(_ => Next(_proceeding))];
+        await TestNode.Until(() => _turns.Permits.Waiting == 24);
+        for (int waiting = 23; waiting >= 0; waiting--)
+        {
+            Assert.Empty(_proceeding);
+            proceeding[^16].End.Set();
+            proceeding.Add(Next(_proceeding));
+            Assert.Equal(waiting, _turns.Permits.Waiting);
+        }
+        Assert.Equal(slices.ToHashSet(), proceeding.ToHashSet());
+    }
+
+    [Fact]
+    public async Task On_a_node_without_a_free_permit_long_work_waits_and_short_calls_do_not()
+    {
+        const string Source = """
+            rows = []
+            def repeat(): return len(b'x' * 8_000_000)
+            def grow():
+                for _ in range(30_000): rows.append([0])
+            def count(): return len(rows)
+            """;
+        using var store = new TestStore();
+        await using TestNode node = await TestNode.StartAsync(store.Location, configure: options => options.Vm.Threads = 1);
+        IProgramHandle[] programs = await Task.WhenAll(Enumerable.Range(0, 24).Select(tenant => node.DeployAsync("busy", Source, tenant: $"t{tenant}")));
+        (IProgramHandle other, IProgramHandle large, IProgramHandle growing) = (programs[0], programs[1], programs[2]);
+        await large.Call("grow");
+        LongWorkPermits permits = node.Services.Turns.Permits;
+        LongWorkPermits.Account[] holders = [.. Enumerable.Range(0, permits.Count).Select(_ => new LongWorkPermits.Account())];
+        foreach (LongWorkPermits.Account holder in holders) permits.Request(holder, () => { });
+        await TestNode.Until(() => permits.Waiting == 0);
+
+        Task<int>[] natives = [.. programs[3..].Select(program => program.Call<int>("repeat"))];
+        Task<int> copy = large.QueryAsync<int>("count()");
+        Task measurement = growing.Call("grow");
+        try
+        {
+            await TestNode.Until(() => permits.Waiting == natives.Length + 2);
+            Assert.Equal(0, await other.Call<int>("count"));
+            Assert.DoesNotContain(natives.Append(copy), call => call.IsCompleted);
+        }
+        finally
+        {
+            foreach (LongWorkPermits.Account holder in holders) permits.Release(holder, TimeSpan.Zero);
+        }
+
+        Assert.All(await Task.WhenAll(natives), length => Assert.Equal(8_000_000, length));
+        Assert.Equal(30_000, await copy);
+        await measurement;
     }
 
     [Fact]
@@ -126,7 +188,9 @@ public sealed class VmThreadPoolTests : IDisposable
         for (; programs > 0; programs--) _turns.Request(new Slice(this, tenant).Ticket);
     }
 
-    private Slice NextStarted() => _started.TryTake(out Slice? slice, TestNode.Patience) ? slice : throw new TimeoutException("No slice started.");
+    private Slice NextStarted() => Next(_started);
+
+    private static Slice Next(BlockingCollection<Slice> slices) => slices.TryTake(out Slice? slice, TestNode.Patience) ? slice : throw new TimeoutException("No slice started.");
 
     private sealed class Slice : IThreadPoolWorkItem
     {
@@ -144,6 +208,8 @@ public sealed class VmThreadPoolTests : IDisposable
 
         public Ticket Ticket { get; }
 
+        public bool IsLongWork { get; init; }
+
         public ManualResetEventSlim End { get; } = new();
 
         public Thread? Thread { get; private set; }
@@ -153,6 +219,13 @@ public sealed class VmThreadPoolTests : IDisposable
             VmThreadPool.RunsFor(Ticket);
             Thread = Thread.CurrentThread;
             _test._started.Add(this);
+            if (IsLongWork)
+            {
+                // The VM announces one operation many times.
+                LongWork.Starting?.Invoke();
+                LongWork.Starting?.Invoke();
+                _test._proceeding.Add(this);
+            }
             WaitHandle.WaitAny([End.WaitHandle, _test._testEnded.WaitHandle]);
             _test._turns.Complete(Ticket, TimeSpan.Zero);
         }

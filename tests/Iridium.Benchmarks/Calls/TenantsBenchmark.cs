@@ -50,7 +50,7 @@ internal sealed class TenantsBenchmark : IBenchmark
 
     public string Verb => "tenants";
 
-    public string Summary => "a counter's latency beside another tenant's busy programs: --filter chain, loops or natives";
+    public string Summary => "a counter's latency beside another tenant's busy programs: --filter chain, loops, natives or hostile";
 
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
@@ -59,33 +59,38 @@ internal sealed class TenantsBenchmark : IBenchmark
         node.Client.DeployAsync("counter", PythonScript.Compile(CallsBenchmark.Counter)).Wait();
         IProgramHandle counter = node.Start("counter", "");
         TimeSpan round = TimeSpan.FromSeconds(2) * options.Scale;
-        if (options.Wants("natives"))
+        IIridiumClient[] one = [node.Client.ForTenant("busy")];
+        IIridiumClient[] many = [.. Enumerable.Range(0, 40).Select(number => node.Client.ForTenant($"hostile{number}"))];
+        foreach ((string name, IIridiumClient[] tenants, int count) in ((string, IIridiumClient[], int)[])[("8 programs in natives", one, 8), ("40 hostile tenants", many, 1)])
         {
+            if (!options.Wants(name)) continue;
             yield return Duel.Run(
-                "longest call beside 8 programs in natives", "ms", options.Rounds,
-                () => Beside(node.Client.ForTenant("busy"), Natives, 8, () => Latencies(counter, round, omitsPauses: true).Max()),
+                $"longest call beside {name}", "ms", options.Rounds,
+                () => Beside(tenants, Natives, count, () => Latencies(counter, round, omitsPauses: true).Max()),
                 "50 ms", ("alone", () => Latencies(counter, round, omitsPauses: true).Max())).Single();
         }
         foreach ((string name, string source, int count) in ((string, string, int)[])[("a chain of iterators", Chain, 1), ("100 endless loops", Loop, 100)])
         {
             if (!options.Wants(name)) continue;
             yield return Duel.Run(
-                $"p50 beside {name}", "ms", options.Rounds, () => Beside(node.Client.ForTenant("busy"), source, count, () => Median(counter, round)),
+                $"p50 beside {name}", "ms", options.Rounds, () => Beside(one, source, count, () => Median(counter, round)),
                 Target, ("alone", () => Median(counter, round))).Single();
         }
     }
 
-    private static double Beside(IIridiumClient tenant, string source, int count, Func<double> measure)
+    /// <param name="count">The busy programs of each tenant.</param>
+    private static double Beside(IIridiumClient[] tenants, string source, int count, Func<double> measure)
     {
-        tenant.DeployAsync("busy", tenant.Compile(source, "busy.py")).Wait();
-        IProgramHandle[] programs = [.. Enumerable.Range(0, count).Select(number => tenant.GetProgram("busy", $"{number}"))];
+        PythonScript script = tenants[0].Compile(source, "busy.py");
+        foreach (IIridiumClient tenant in tenants) tenant.DeployAsync("busy", script).Wait();
+        IProgramHandle[] programs = [.. tenants.SelectMany(tenant => Enumerable.Range(0, count).Select(number => tenant.GetProgram("busy", $"{number}")))];
         Task.WaitAll(programs.Select(program => program.SendAsync("begin", [])));
         double result = measure();
         if (programs[0].DescribeAsync().Result is { Status: not ProgramStatus.Running, Pending: 0 } idle)
         {
             throw new InvalidOperationException($"The other tenant was not busy: {idle}");
         }
-        tenant.DeleteDeploymentAsync("busy").Wait();
+        Task.WaitAll(tenants.Select(tenant => tenant.DeleteDeploymentAsync("busy")));
         return result;
     }
 

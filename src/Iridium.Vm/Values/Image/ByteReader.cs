@@ -11,7 +11,7 @@ internal class ByteReader(ReadOnlyMemory<byte> bytes)
 
     public bool IsAtEnd => _at == bytes.Length;
 
-    protected int Left => bytes.Length - _at;
+    public int Left => bytes.Length - _at;
 
     public byte Byte() => Take(1)[0];
 

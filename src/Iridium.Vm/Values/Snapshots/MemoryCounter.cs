@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
+using Iridium.Vm.Execution;
 
 namespace Iridium.Vm.Values;
 
@@ -62,13 +63,16 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     {
         Machine.Visit(this);
         long objects = 0;
+        var walk = new LongWork.HeapWalk();
         var classes = new List<ClassObject>();
         while (_waiting.TryPop(out ValueTuple<HeapObject> next))
         {
             HeapObject item = next.Item1;
             objects++;
             _met?.Invoke(item);
-            _bytes += item.Size;
+            long size = item.Size;
+            _bytes += size;
+            walk.Add(size);
             item.Visit(this);
             if (item.Class is { IsBuiltIn: false } type && type.Mark != _mark) Visit(ref type);
             if (item is ClassObject met) classes.Add(met);

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
+using Iridium.Vm.Execution;
 
 namespace Iridium.Vm.Values;
 
@@ -16,7 +17,12 @@ internal sealed class SnapshotReader : ObjectVisitor
     private long _spare;
 
     private SnapshotReader(ValueMachine machine, ByteReader from)
-        : base(machine) => _from = from;
+        : base(machine)
+    {
+        _from = from;
+        // Objects take several times the bytes of their snapshot.
+        new LongWork.HeapWalk().Add(4L * from.Left);
+    }
 
     public override bool IsReading => true;
 

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Iridium.Vm.Execution;
 
 namespace Iridium.Vm.Values;
 
@@ -19,6 +20,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
     private HeapTransfer? _transfer;
     private HeapObject? _current;
     private bool _hasNativeFunctions;
+    private LongWork.HeapWalk _walk;
 
     private SnapshotWriter(ValueMachine machine, ByteWriter to, IEqualityComparer<string> texts)
         : base(machine)
@@ -132,6 +134,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
         {
             HeapObject item = _current = _objects[number];
             if (!isAllowed(item)) return false;
+            _walk.Add(item.Size);
             Visit(ref item.Identity);
             item.Visit(this);
             if (item is InstanceObject) continue;
@@ -159,6 +162,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
         else if (_strings.TryAdd(text, _strings.Count))
         {
             Tag(number == ProgramCode.Unnumbered ? ObjectTag.ImageString : LibraryStrings.Contains(text) ? ObjectTag.LibraryString : ObjectTag.NewString);
+            _walk.Add(text.Length);
             _to.Text(text);
             return;
         }
