@@ -78,6 +78,7 @@ public static class Program
         NodeSettings options = Resolve(dev.Settings) with
         {
             Alias = DevCluster.AliasOf(1), StartCluster = true, Join = null, DaemonMode = false, DevNodes = dev.Nodes, IsDemo = dev.IsDemo,
+            IgnoresInput = StandardStreams.HasNoInput,
         };
         // The demo starts fresh each time, and leaves nothing among the user's own programs.
         DirectoryInfo? scratch = dev.IsDemo && !options.IsDataRootExplicit ? Directory.CreateTempSubdirectory("iridium-demo-") : null;

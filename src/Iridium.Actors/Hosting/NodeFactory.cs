@@ -50,7 +50,7 @@ internal sealed class NodeFactory(IridiumOptions options, HostFunctions host, No
             OutputSinks = [.. services.GetServices<IProgramOutputSink>()],
         };
         system.ActorOf(Props.Create(() => new GuardianActor(node, accessor)), Membership.GuardianName);
-        AddShutdownTasks(system, node, store, registration);
+        AddShutdownTasks(system, node, registration);
         registration?.Start();
     }
 
@@ -74,7 +74,7 @@ internal sealed class NodeFactory(IridiumOptions options, HostFunctions host, No
         return registration;
     }
 
-    private void AddShutdownTasks(ActorSystem system, NodeServices node, IProgramStore? store, StoreMembership? registration)
+    private void AddShutdownTasks(ActorSystem system, NodeServices node, StoreMembership? registration)
     {
         var vacated = new Lazy<Task<Akka.Done>>(async () =>
         {
@@ -89,7 +89,7 @@ internal sealed class NodeFactory(IridiumOptions options, HostFunctions host, No
         {
             node.HasStopped = true;
             if (registration is not null) await registration.StopAsync().ConfigureAwait(false);
-            if (store is not null) await store.DisposeAsync().ConfigureAwait(false);
+            await node.Session.CloseAsync().ConfigureAwait(false);
             return Akka.Done.Instance;
         });
         CoordinatedShutdown shutdown = CoordinatedShutdown.Get(system);

@@ -31,6 +31,7 @@ internal sealed class StoreSession(IProgramStore? store, ActorSystem system, Mem
     private volatile bool _isDemanded = !membership.HasClustering;
     private volatile bool _isSuspended;
     private volatile bool _isDraining;
+    private volatile bool _isClosed;
 
     /// <summary>Published on the event stream when the node has gained or lost its lease.</summary>
     public sealed record LeaseChanged(bool HasLease);
@@ -139,6 +140,13 @@ internal sealed class StoreSession(IProgramStore? store, ActorSystem system, Mem
         }
     }
 
+    /// <summary>Closes the store when the node stops. Refreshes that are still in flight then fail, which is not reported.</summary>
+    public ValueTask CloseAsync()
+    {
+        _isClosed = true;
+        return store?.DisposeAsync() ?? ValueTask.CompletedTask;
+    }
+
     public void Resume()
     {
         (_isSuspended, _isDemanded) = (false, false);
@@ -221,7 +229,7 @@ internal sealed class StoreSession(IProgramStore? store, ActorSystem system, Mem
         Problem = problem;
         // The lease of a cluster that was killed takes a few seconds to expire, which is not worth a warning.
         string? reported = _deniedSince != 0 && !IsProblemLasting ? null : problem;
-        if (reported == _reported) return;
+        if (reported == _reported || _isClosed) return;
         membership.SetStoreProblem(_reported = reported);
         if (reported is not null) logger.StoreProblem(reported);
     }

@@ -142,7 +142,7 @@ internal sealed class NodeService(
 
     private ILocalScreen OpenScreen()
     {
-        if (options.DaemonMode) return new DaemonScreen(Console.Out);
+        if (options.DaemonMode || options.IgnoresInput) return new DaemonScreen(Console.Out);
         if (!resources.HasTerminal) return new PlainScreen(StandardStreams.Input, Console.Out, echo: Console.IsInputRedirected);
         var completion = new LineCompletion(sessions.Known, sessions.Complete);
         return new ConsoleScreen(completion.For, color: Environment.GetEnvironmentVariable("NO_COLOR") is null or "");

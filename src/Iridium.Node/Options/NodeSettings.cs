@@ -61,4 +61,7 @@ public sealed record NodeSettings
 
     /// <summary>Whether this node runs the shop of <c>iridium dev --demo</c>.</summary>
     public bool IsDemo { get; init; }
+
+    /// <summary>Whether the node reads no commands and runs until a signal stops it, as <c>iridium dev</c> does without standard input.</summary>
+    public bool IgnoresInput { get; init; }
 }

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text;
 using Iridium.Node.Options;
+using Microsoft.Win32.SafeHandles;
 
 namespace Iridium.Node.Terminal;
 
@@ -15,6 +16,9 @@ internal static class StandardStreams
 
     /// <summary>Standard input, which is empty if it was closed when the process started.</summary>
     public static TextReader Input => IsClosed(0) ? TextReader.Null : new InputReader();
+
+    /// <summary>Whether standard input is closed or <c>/dev/null</c>, as under a service manager or in the background of a script.</summary>
+    public static bool HasNoInput => IsClosed(0) || (Console.IsInputRedirected && IsNullDevice());
 
     /// <summary>Opens standard input as bytes.</summary>
     public static Stream OpenInput() => IsClosed(0) ? Stream.Null : Console.OpenStandardInput();
@@ -50,6 +54,21 @@ internal static class StandardStreams
                     .Any(other => TargetOf(other) == pipe && IsWritten(other) != IsWritten(descriptor));
         }
         catch (IOException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Unlike a pipe or a terminal, the device can seek. An empty file looks the same, and has no commands either.</summary>
+    private static bool IsNullDevice()
+    {
+        if (OperatingSystem.IsWindows()) return false;
+        try
+        {
+            using var input = new SafeFileHandle(0, ownsHandle: false);
+            return RandomAccess.GetLength(input) == 0;
+        }
+        catch (Exception failure) when (failure is NotSupportedException or IOException or UnauthorizedAccessException)
         {
             return false;
         }

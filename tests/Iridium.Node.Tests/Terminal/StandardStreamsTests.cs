@@ -9,6 +9,18 @@ public sealed class StandardStreamsTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
+    /// <summary>A node that stopped at the end of its input would be gone before the shop opens.</summary>
+    [Trait("Category", "Long")]
+    [Theory]
+    [InlineData("</dev/null")]
+    [InlineData("<&-")]
+    public Task Without_standard_input_the_demo_serves_until_a_signal_and_stops_without_a_warning(string redirection) =>
+        A_closed_full_or_unusual_stream_has_a_clear_outcome($"""
+            iridium dev --demo --nodes=1 $node --log-file=node.log {redirection} >wait & p=$!
+            (grep -m1 -o 'shop is open'; kill $p; cat >rest) <wait
+            wait $p && ! grep 'it is closed' rest node*.log
+            """, 0, "shop is open\n", "");
+
     [Theory]
     [InlineData("echo 'print(2 + 3)' | iridium -", 0, "5\n", "")]
     [InlineData("echo 'print(2 +' | iridium check - 2>/dev/null", 3, "<stdin>:1:6: SyntaxError", "")]
