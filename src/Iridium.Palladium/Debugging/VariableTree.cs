@@ -60,7 +60,8 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
         machine.HidesIdentities = true;
         try
         {
-            return value.String is null ? ValuePreview.Of(machine, value).Replace(" at 0x0>", ">", StringComparison.Ordinal) : ValuePreview.Of(machine, value);
+            string text = ValuePreview.Of(machine, value, instance => LibraryState.Of(machine, instance));
+            return value.String is null ? text.Replace(" at 0x0>", ">", StringComparison.Ordinal) : text;
         }
         finally
         {
@@ -84,6 +85,7 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
         {
             return parent.Ref switch
             {
+                InstanceObject instance when LibraryState.Of(machine, instance) is { } state => Array.Find(state, one => one.Name == step[1..]).Value,
                 InstanceObject instance => instance.GetAttribute(step[1..]),
                 ModuleObject { IsLibrary: false } module => GlobalOf(module.Number, step[1..]),
                 _ => default,
@@ -129,7 +131,7 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
         ListObject list => Range(list.Count, index => ($"{index}", $"[{index}]", list[index])),
         TupleObject tuple => Range(tuple.Count, index => ($"{index}", $"[{index}]", tuple[index])),
         HashTable table => Enumerable.Range(0, table.End).Where(table.IsAt).Select(Child (entry, place) => () => EntryOf(table, entry, place)),
-        InstanceObject instance => Attributes(AttributesOf(instance)),
+        InstanceObject instance => Attributes(LibraryState.Of(machine, instance) ?? AttributesOf(instance)),
         ModuleObject { IsLibrary: false } module => Attributes(DataOf(module.Number)),
         LibraryObject library when library.CopiedItems(Meter.Unlimited()).ToArray() is var items => Range(items.Length, index => ($"{index}", $"[{index}]", items[index])),
         _ => [],

@@ -8,7 +8,7 @@ namespace Iridium.Palladium.Tracebacks;
 /// Formats a value to fit on part of a line. The result is like <c>repr</c>, but abbreviated and computed without
 /// running user code.
 /// </summary>
-internal sealed class ValuePreview(ValueMachine machine)
+internal sealed class ValuePreview(ValueMachine machine, Func<InstanceObject, (string Name, Value Value)[]?>? stateOf)
 {
     private const int MaxCharacters = 100;
     private const int MaxBytes = 64 << 10;
@@ -19,7 +19,9 @@ internal sealed class ValuePreview(ValueMachine machine)
     /// <summary>No fuel pays for a preview, so all of its parts share this allowance.</summary>
     private long _workLeft = 20_000;
 
-    public static string Of(ValueMachine machine, Value value) => new ValuePreview(machine).Format(value);
+    /// <param name="stateOf">Returns what to show in place of an instance's attributes, or null.</param>
+    public static string Of(ValueMachine machine, Value value, Func<InstanceObject, (string Name, Value Value)[]?>? stateOf = null) =>
+        new ValuePreview(machine, stateOf).Format(value);
 
     private static ReadOnlySpan<char> Clipped(string name) => name.AsSpan(0, Math.Min(name.Length, 2 * MaxCharacters));
 
@@ -65,6 +67,10 @@ internal sealed class ValuePreview(ValueMachine machine)
                 break;
             case InstanceObject member when member.GetAttribute("__objclass__").Ref == member.Class && member.GetAttribute("_name_").String is { } name:
                 text.Append($"{Clipped(member.Class.Name)}.{Clipped(name)}");
+                break;
+            case InstanceObject { Payload.IsBound: false } instance when stateOf?.Invoke(instance) is { } state:
+                text.Append(Clipped(instance.Class.Name));
+                AppendItems(text, "()", depth, state.Length, index => (new Value(new Name(state[index].Name), 0), state[index].Value));
                 break;
             case InstanceObject { Payload.IsBound: false, Shape: { IsOpen: false } shape } instance when instance.Class.Module != "builtins":
                 text.Append(Clipped(instance.Class.Name));

@@ -154,6 +154,46 @@ public sealed class DebuggerTests
             history.GetVariables(new VariableQuery(path)).Variables.SelectMany(variable => variable.Count == 0 ? [variable.Path] : Leaves(variable.Path));
     }
 
+    [Fact]
+    public void A_library_object_shows_its_state_and_a_users_object_all_its_fields()
+    {
+        SimulatedProgram program = _world.Add("program", """
+            import asyncio, contextvars, dataclasses, fractions, io, ipaddress, pathlib, threading, types
+            import xml.etree.ElementTree as xml
+            @dataclasses.dataclass
+            class Order:
+                _approved: asyncio.Event
+            order, queue = Order(asyncio.Event()), asyncio.Queue(5)
+            queue.put_nowait('tea')
+            others = [
+                asyncio.Lock(), asyncio.BoundedSemaphore(2), asyncio.Condition(), contextvars.ContextVar('user'), fractions.Fraction(1, 3), io.StringIO('a'),
+                ipaddress.ip_address('0.0.0.1'), pathlib.PurePath('/a/b'), threading.Event(), threading.Semaphore(), xml.ElementTree(xml.Element('a')),
+                types.SimpleNamespace(_id=7)]
+            async def wait():
+                global task
+                task = asyncio.create_task(order._approved.wait(), name='approval')
+                await asyncio.sleep(0)
+            """);
+        _world.AddClient().Call("program", "wait");
+        _world.Run();
+        Vm.Execution.Machine machine = program.Runtime!.Execution.Current!.Machine;
+
+        Assert.Equal(["Order(_approved=Event(is_set=False, waiters=1))", "Queue(maxsize=5, items=deque(['tea']), unfinished_tasks=1)"], Read("")[..2]);
+        Assert.Equal(["False", "1"], Read("order._approved"));
+        Assert.Equal(["'tea'"], Read("queue.items"));
+        Assert.Equal(["'approval'", "'pending'"], Read("task"));
+        Assert.Equal(
+            [
+                "Lock(locked=False, waiters=0)", "BoundedSemaphore(value=2, waiters=0)", "Condition(lock=Lock(locked=False, waiters=0), waiters=0)",
+                "ContextVar(name='user')", "Fraction(numerator=1, denominator=3)", "StringIO(content='a', appended=[], position=0)", "IPv4Address(address=1)",
+                "PurePosixPath(root='/', names=['a', 'b'])", "Event(is_set=False)", "Semaphore(value=1)", "ElementTree(root=Element(tag='a', attrib={}, children=[]))",
+            ],
+            Read("others")[..^1]);
+        Assert.Equal(["7"], Read("others[11]"));
+
+        string[] Read(string path) => [.. VariableReader.Read(machine, 0, new VariableQuery(path)).Variables.Select(variable => variable.Value)];
+    }
+
     private static string Where(ProgramHistory history) => $"{history.Frames[0].Function}:{history.Frames[0].Line}";
 
     private static List<string> Walk(ProgramHistory history, StepKind kind, int direction, int count) =>
