@@ -48,6 +48,26 @@ internal sealed class TenantsBenchmark : IBenchmark
                 (b"ab cd" * 2_000_000).title()
         """;
 
+    // Without shorter operations in between, a thread that is not replaced stays busy for seconds.
+    private const string Multiplications = """
+        from iridium import send
+
+        def begin(): send(work)
+
+        def work():
+            send(work)
+            number = (1 << 2_000_000) - 12345
+            while True: number * (number - 1)
+        """;
+
+    // A call of several slices needs turns, whereas the counter's can use the node's extra thread.
+    private const string SlowCounter = """
+        def add(step):
+            total = 0
+            for _ in range(30_000): total += step
+            return total
+        """;
+
     public string Verb => "tenants";
 
     public string Summary => "a counter's latency beside another tenant's busy programs: --filter chain, loops, natives or hostile";
@@ -61,13 +81,19 @@ internal sealed class TenantsBenchmark : IBenchmark
         TimeSpan round = TimeSpan.FromSeconds(2) * options.Scale;
         IIridiumClient[] one = [node.Client.ForTenant("busy")];
         IIridiumClient[] many = [.. Enumerable.Range(0, 40).Select(number => node.Client.ForTenant($"hostile{number}"))];
-        foreach ((string name, IIridiumClient[] tenants, int count) in ((string, IIridiumClient[], int)[])[("8 programs in natives", one, 8), ("40 hostile tenants", many, 1)])
+        node.Client.DeployAsync("slow", PythonScript.Compile(SlowCounter)).Wait();
+        (string, IProgramHandle, IIridiumClient[], string, int)[] attacks =
+        [
+            ("longest call beside 8 programs in natives", counter, one, Natives, 8),
+            ("longest call of several slices, 40 hostile tenants", node.Start("slow", ""), many, Multiplications, 1),
+        ];
+        foreach ((string name, IProgramHandle called, IIridiumClient[] tenants, string source, int count) in attacks)
         {
             if (!options.Wants(name)) continue;
             yield return Duel.Run(
-                $"longest call beside {name}", "ms", options.Rounds,
-                () => Beside(tenants, Natives, count, () => Latencies(counter, round, omitsPauses: true).Max()),
-                "50 ms", ("alone", () => Latencies(counter, round, omitsPauses: true).Max())).Single();
+                name, "ms", options.Rounds,
+                () => Beside(tenants, source, count, () => Latencies(called, round, omitsPauses: true).Max()),
+                "50 ms", ("alone", () => Latencies(called, round, omitsPauses: true).Max())).Single();
         }
         foreach ((string name, string source, int count) in ((string, string, int)[])[("a chain of iterators", Chain, 1), ("100 endless loops", Loop, 100)])
         {
