@@ -43,7 +43,7 @@ public sealed class SessionTests
         "add $1 $40 $2", "frobnicate", "!regsters", "!nonsense", "!", "!join_cluster 127.0.0.1", "!spawn a b --on",
         "!kill", "!join_cluster 127.0.0.1 99999", "!spawn x --on a/b", "!spawn x --off",
         "load $0 #7", "div $0 $1 $2", "!help frobnicate", "!help regsters", "!help ''",
-        "inc $0 ; it goes on"));
+        "inc $0 ; it continues"));
 
     [Fact]
     public void Help() => Expect("help", new Transcript().Type(

@@ -8,5 +8,5 @@ for _ in range(5):
     try:
         print(next(items, None))
     except ZeroDivisionError:
-        print("goes on")
+        print("continues")
 print(zone is ZoneInfo("UTC"), salted.hexdigest(), error.name, decimal.BasicContext.prec)
