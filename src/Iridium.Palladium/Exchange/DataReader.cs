@@ -17,11 +17,12 @@ internal sealed class DataReader : IFieldVisitor
     private readonly Meter _meter;
     private readonly ByteReader _from;
     private readonly Func<string, ClassObject?> _find;
+    private readonly ProgramCode? _image;
     private Dictionary<string, ClassObject?>? _classes;
 
-    private DataReader(Meter meter, ReadOnlyMemory<byte> bytes, Func<string, ClassObject?> find)
+    private DataReader(Meter meter, ReadOnlyMemory<byte> bytes, Func<string, ClassObject?> find, ProgramCode? image)
     {
-        (_meter, _from, _find) = (meter, new ByteReader(bytes), find);
+        (_meter, _from, _find, _image) = (meter, new ByteReader(bytes), find, image);
     }
 
     public bool IsReading => true;
@@ -34,12 +35,13 @@ internal sealed class DataReader : IFieldVisitor
     /// Looks up a class in the receiving program by name. If there is none, the object arrives as a dict whose items
     /// are also attributes.
     /// </param>
+    /// <param name="image">The receiving program's image.</param>
     /// <exception cref="InvalidDataException">The data is corrupt.</exception>
-    public static Value ToValue(Meter meter, ReadOnlyMemory<byte> bytes, Func<string, ClassObject?>? find = null)
+    public static Value ToValue(Meter meter, ReadOnlyMemory<byte> bytes, Func<string, ClassObject?>? find = null, ProgramCode? image = null)
     {
         try
         {
-            return new DataReader(meter, bytes, find ?? (_ => null)).Read();
+            return new DataReader(meter, bytes, find ?? (_ => null), image).Read();
         }
         catch (Exception wrong) when (wrong is ImageException or InvalidCastException or OverflowException or ArgumentException
             or ProgramError { Raised.IsMemoryLimit: false })
@@ -163,7 +165,14 @@ internal sealed class DataReader : IFieldVisitor
         }
         _meter.Take(64);
         var instance = new InstanceObject(type);
-        for (; count > 0; count--) instance.SetAttribute(_meter, ReadName(), Read());
+        for (; count > 0; count--)
+        {
+            string attribute = ReadName();
+            // Names in shapes are not metered, so only the image's own strings may be stored there.
+            string? own = _image?.FindString(attribute);
+            if (own is null) instance.ToDictionary(_meter);
+            instance.SetAttribute(_meter, own ?? attribute, Read());
+        }
         return instance;
     }
 

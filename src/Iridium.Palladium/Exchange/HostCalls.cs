@@ -162,7 +162,7 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
             object? result = call.GetAwaiter().GetResult();
             return new HostReply.Result(result switch
             {
-                CallData data => DataReader.ToValue(meter, data.Bytes, findClass),
+                CallData data => DataReader.ToValue(meter, data.Bytes, findClass, machine.Values!.Program),
                 _ => (functions?.Reader ?? ValueReader.For(Naming.Default)).Read(meter, result),
             });
         }

@@ -164,7 +164,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         Values.Meter.BeginInstruction();
         try
         {
-            return DataReader.ToValue(Values.Meter, data, _findClass ??= FindClass);
+            return DataReader.ToValue(Values.Meter, data, _findClass ??= FindClass, Values.Program);
         }
         catch (InvalidDataException)
         {

@@ -39,8 +39,8 @@ internal static class DirectCalls
                 return length;
             case NativeFunction native when item.Object is null && IsPure(native, item):
                 return TryRun(ref call, native, item, default);
-            case ClassObject type when type == Classes.Str && ValueMachine.StringOf(item) is { } text:
-                return item.IsInteger ? call.NewString(text) : text;
+            case ClassObject type when type == Classes.Str && call.Machine.StringOf(item) is { } text:
+                return text;
             case ClassObject type when item.Object is null && (type == Classes.Int || type == Classes.Float || type == Classes.Str):
                 return TryRun(ref call, (NativeFunction)call.Machine.FindMember(type, "__new__").Ref!, type, item);
             default:
@@ -62,6 +62,7 @@ internal static class DirectCalls
         if (native.Parameters.Count > arguments.Length || !native.Parameters.TryComplete(arguments, ref count)) return default;
         call.Work(native.Price);
         var direct = new NativeCall(call.Machine, ref arguments[0], count, native);
-        return call.Meter.TakeResult(native.Code(ref direct));
+        long used = call.Meter.Used;
+        return call.Meter.TakeResult(native.Code(ref direct), used);
     }
 }

@@ -64,7 +64,8 @@ internal static class Iterables
     /// <summary>Gets an iterator that needs no user code, for native functions that take one item at a time.</summary>
     public static bool TryOpen(ref NativeCall call, Value source, out Value iterator)
     {
-        iterator = source.Ref is DequeObject { Class.IsBuiltIn: true } deque ? new DequeIterator(deque, isReversed: false) : call.Machine.TryIterate(source);
+        iterator = source.Ref is DequeObject { Class.IsBuiltIn: true } deque
+            ? call.Meter.TakeObject(new DequeIterator(deque, isReversed: false)) : call.Machine.TryIterate(source);
         return iterator.Ref is IteratorObject or NativeIterator { IsPlain: true };
     }
 

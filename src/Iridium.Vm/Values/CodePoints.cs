@@ -98,6 +98,9 @@ internal sealed class CodePoints
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static string Of(char unit) => unit < Latin.Length ? Latin[unit] : unit.ToString();
 
+    /// <summary>Whether all programs share one object for a string, so that it takes none of their memory.</summary>
+    public static bool IsShared(ReadOnlySpan<char> text) => text is [] or [<= '\xFF'];
+
     /// <summary>Whether a surrogate pair begins at an offset.</summary>
     public static bool IsPair(ReadOnlySpan<char> text, int offset) =>
         char.IsHighSurrogate(text[offset]) && offset + 1 < text.Length && char.IsLowSurrogate(text[offset + 1]);

@@ -20,6 +20,9 @@ public sealed class Meter
     /// <summary>From this size on, memory comes fresh from the system or is promoted by the collector, and costs twice as much.</summary>
     private const int LargeBytes = 8192;
 
+    /// <summary>The most that <see cref="TakeResult"/> charges: the size of the largest float as an integer.</summary>
+    private const int MaxResultBytes = 200;
+
     /// <summary>Fuel between two consultations of the backstop within one instruction.</summary>
     private const int CheckInterval = 1 << 16;
 
@@ -141,28 +144,54 @@ public sealed class Meter
         ChargeAllocation(bytes);
     }
 
-    /// <summary>
-    /// Charges for the digits of a large integer. A short one is covered by the object that holds it.
-    /// </summary>
-    internal void TakeDigitsOf(System.Numerics.BigInteger number) => Take(number.GetBitLength() / 512 * 64);
-
-    /// <summary>
-    /// Charges for a native function's result as a new object, so that no function can forget to. An integer is charged up to the
-    /// size of the largest float; a function that makes a larger one charges for the digits itself. Overcharging is harmless,
-    /// because live objects are recounted before a program is aborted.
-    /// </summary>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal Value TakeResult(Value result)
+    /// <summary>Charges for a small object that has just been made, without the objects that it refers to.</summary>
+    internal T TakeObject<T>(T item)
+        where T : HeapObject
     {
-        const long LargestFloatAsInteger = 200;
-        if (result.Object is not (null or ListObject))
-            Take(result.Ref is BigIntegerObject big ? Math.Min(big.Size, LargestFloatAsInteger) : ValueMachine.IteratorBytes);
-        return result;
+        Take(item.Size);
+        return item;
+    }
+
+    /// <summary>Charges for an integer, unless it fits in a <see cref="Value"/>.</summary>
+    internal void TakeInteger(System.Numerics.BigInteger number)
+    {
+        if (number.GetBitLength() is >= 64 and var bits) Take(BigIntegerObject.BytesFor(bits));
     }
 
     /// <summary>
-    /// Charges for objects that the host created between instructions. If they exceed the limit, the next allocation
-    /// detects it.
+    /// Charges for a native function's result as a new object, so that no function can forget to. A function that makes a larger object
+    /// than <see cref="MaxResultBytes"/>, or several, charges for them itself. Overcharging is harmless, because live objects are
+    /// recounted before a program is aborted.
+    /// </summary>
+    /// <param name="result">The result.</param>
+    /// <param name="usedBefore">The value of <see cref="Used"/> before the call. What the function has charged is not charged twice.</param>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal Value TakeResult(Value result, long usedBefore)
+    {
+        if (result.Ref is string text)
+        {
+            if (!CodePoints.IsShared(text)) TakeWithoutFuel(Unpaid(ValueMachine.StringBytes(text.Length), usedBefore));
+        }
+        else if (result.Object is { } item and not ListObject)
+        {
+            Take(item is BigIntegerObject ? Unpaid(item.Size, usedBefore)
+                : item is LibraryObject ? Math.Max(ValueMachine.IteratorBytes, Unpaid(item.Size, usedBefore)) : ValueMachine.IteratorBytes);
+        }
+        return result;
+    }
+
+    private long Unpaid(long size, long usedBefore) => Math.Max(0, Math.Min(size, MaxResultBytes) - Math.Max(0, Used - usedBefore));
+
+    /// <summary>Like <see cref="Take"/>, for a small allocation whose time the price of the instruction covers.</summary>
+    internal void TakeWithoutFuel(long bytes)
+    {
+        Used += bytes;
+        if (Used > _limit) Settle();
+    }
+
+    /// <summary>
+    /// Charges where a recount is not possible: between instructions, and while frames are unwound. If the bytes exceed the limit,
+    /// the next allocation detects it.
     /// </summary>
     internal void Receive(long bytes) => Used = Math.Min(_limit, Used + bytes);
 

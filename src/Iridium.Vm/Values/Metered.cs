@@ -77,9 +77,16 @@ internal static class Metered
 
         public string CopyString(ReadOnlySpan<char> text)
         {
-            if (text.Length <= 1) return text.IsEmpty ? "" : CodePoints.Of(text[0]);
+            if (text.Length <= 1) return text.IsEmpty ? "" : meter.TakeCharacter(CodePoints.Of(text[0]));
             meter.Reserve(ValueMachine.StringBytes(text.Length));
             return text.ToString();
+        }
+
+        /// <summary>Charges for a string of one code point, unless it is shared.</summary>
+        public string TakeCharacter(string character)
+        {
+            if (!CodePoints.IsShared(character)) meter.TakeWithoutFuel(ValueMachine.StringBytes(character.Length));
+            return character;
         }
 
         /// <summary>Creates a string of a known length in place, as <see cref="string.Create{TState}"/> does.</summary>

@@ -167,7 +167,7 @@ internal ref struct NativeCall
     /// <summary>Charges for an integer of any size and returns its most compact representation.</summary>
     public readonly Value NewInteger(BigInteger number)
     {
-        Meter.TakeDigitsOf(number);
+        Meter.TakeInteger(number);
         return Value.Of(number);
     }
 

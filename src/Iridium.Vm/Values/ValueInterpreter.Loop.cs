@@ -181,7 +181,7 @@ internal static unsafe partial class ValueInterpreter
                     goto Result;
                 case (byte)Opcode.Format:
                     if (op->D != 0 || op->C != Op.NoRegister) goto Slow;
-                    result = new Value(ValueMachine.StringOf(At(ref r, op->B)), 0);
+                    result = new Value(machine.StringWithoutRecount(At(ref r, op->B)), 0);
                     goto Result;
                 case (byte)Opcode.Getattr:
                 {

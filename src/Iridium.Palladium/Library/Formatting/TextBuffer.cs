@@ -78,8 +78,9 @@ internal struct TextBuffer(Meter meter)
 
     public string Finish()
     {
-        // A buffer that has grown was charged for at least as much as the string takes, and becomes garbage now.
+        // A buffer that has grown was charged for all but its first capacity, and becomes garbage now.
         meter.Take(ValueMachine.StringBytes(_units.Length > First ? 0 : Length));
+        if (_units.Length > First) meter.TakeWithoutFuel(2 * First);
         string text = Written.ToString();
         Release();
         return text;

@@ -172,8 +172,9 @@ internal static class IterationFunctions
         var total = call.Object<RunningTotal>(0);
         ReadOnlySpan<Value> items = call.Object<ListObject>(1).Items;
         call.Work(items.Length);
-        for (int index = 0; index < items.Length; index++)
-            if (!total.TryAdd(call.Meter, items[index])) return index;
-        return items.Length;
+        int added = 0;
+        while (added < items.Length && total.TryAdd(call.Meter, items[added])) added++;
+        total.ChargeResult(call.Meter);
+        return added;
     }
 }

@@ -20,7 +20,7 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
 
     public static MemberTable Table { get; } = new()
     {
-        { "__new__", "cls, origin, args, /", static (ref call) => new GenericAlias(call.Object<ClassObject>(0), call[1], AsTuple(call[2])) },
+        { "__new__", "cls, origin, args, /", static (ref call) => new GenericAlias(call.Object<ClassObject>(0), call[1], AsTuple(call.Meter, call[2])) },
         { "__origin__", static (ref call) => Self(ref call)._origin },
         { "__getattr__", "self, name, /", static (ref call) =>
             call.String(1) is "__name__" or "__qualname__" or "__module__" or "__mro__" or "__value__" or "__type_params__"
@@ -28,13 +28,13 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
             ? call.Call(StandardLibrary.Instance.BuiltIns["getattr"], Self(ref call)._origin, call[1])
             : call.Machine.RaiseNoAttribute(call[0], call.String(1)) },
         { "__unpacked__", static (ref call) => Self(ref call).Class == Starred },
-        { "__iter__", "self, /", static (ref call) => new IteratorObject(
-            IteratorKind.Tuple, new TupleObject(new GenericAlias(Starred, Self(ref call)._origin, Self(ref call)._arguments!))) },
+        { "__iter__", "self, /", static (ref call) => new IteratorObject(IteratorKind.Tuple, call.Meter.TakeObject(
+            new TupleObject(call.Meter.TakeObject(new GenericAlias(Starred, Self(ref call)._origin, Self(ref call)._arguments!))))) },
         { "__args__", static (ref call) => Self(ref call)._arguments! },
         { "__parameters__", static (ref call) => call.Defer("type_parameters", Self(ref call)._arguments!) },
         { "__call__", "self, /, *args, **kwargs", static (ref call) =>
             call.Machine.CallWith(Self(ref call)._origin, call.Object<DictObject>(2), call.Object<TupleObject>(1).Items) },
-        { "__getitem__", "self, key, /", static (ref call) => call.Defer("alias_with", call[0], AsTuple(call[1])) },
+        { "__getitem__", "self, key, /", static (ref call) => call.Defer("alias_with", call[0], AsTuple(call.Meter, call[1])) },
         { "__or__", "self, value, /", static (ref call) => UnionType.Unite(ref call, call[0], call[1]) },
         { "__ror__", "self, value, /", static (ref call) => UnionType.Unite(ref call, call[1], call[0]) },
         { "__mro_entries__", "self, bases, /", static (ref call) => new TupleObject([Self(ref call)._origin]) },
@@ -51,7 +51,7 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
     };
 
     /// <summary><c>__class_getitem__</c> of the built-in collections.</summary>
-    public static Value Of(ref NativeCall call) => new GenericAlias(Type, call[0], AsTuple(call[1]));
+    public static Value Of(ref NativeCall call) => new GenericAlias(Type, call[0], AsTuple(call.Meter, call[1]));
 
     public override void VisitFields(IFieldVisitor fields)
     {
@@ -98,7 +98,7 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
 
     private static GenericAlias Self(ref NativeCall call) => call.Object<GenericAlias>(0);
 
-    private static TupleObject AsTuple(Value value) => value.Ref as TupleObject ?? new TupleObject([value]);
+    private static TupleObject AsTuple(Meter meter, Value value) => value.Ref as TupleObject ?? meter.TakeObject(new TupleObject([value]));
 
     /// <summary>Adds a type argument, writing a class as just its name.</summary>
     public static void AddType(Parts parts, Value type)

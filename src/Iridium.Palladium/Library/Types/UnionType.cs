@@ -47,7 +47,7 @@ internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompo
                 if (!Contains(meter, types.Items, type)) types.Add(type);
             }
         }
-        return types.Count == 1 ? types[0] : new UnionType(new TupleObject(types.ToArray()));
+        return types.Count == 1 ? types[0] : meter.TakeObject(new UnionType(new TupleObject(types.ToArray())));
     }
 
     private static bool Contains(Meter meter, ReadOnlySpan<Value> types, Value wanted)

@@ -121,8 +121,9 @@ internal sealed unsafe partial class BodyCompiler
             case Opcode.Format when op->D == 0 && op->C == Op.NoRegister:
                 return Attempt(otherwise =>
                 {
+                    Load(Argument.Machine);
                     LoadValue(op->B);
-                    CallMachine(nameof(ValueMachine.StringOf));
+                    CallMachine(nameof(ValueMachine.StringWithoutRecount));
                     Store(_object, otherwise);
                     SetObject(op->A, () => Load(_object));
                 });

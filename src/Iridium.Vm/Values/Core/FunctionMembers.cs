@@ -27,7 +27,7 @@ internal static class FunctionMembers
             static (ref call) => { Self(ref call).KeywordDefaults = call[1].Ref as DictObject; return Value.None; }
         },
         { "__closure__", static (ref call) => Self(ref call).Cells is { Length: > 0 } cells
-            ? new TupleObject([.. cells.Select(cell => (Value)cell)]) : Value.None },
+            ? call.Meter.TakeObject(new TupleObject([.. cells.Select(cell => (Value)cell)])) : Value.None },
         { "__code__", static (ref call) => new CodeObject(Self(ref call).Body) },
         {
             "__annotations__", Annotations,
@@ -159,8 +159,8 @@ internal static class FunctionMembers
                 : code.TakesRest && place == code.Positional ? 2 : code.TakesKeywords && isLast ? 4 : 3;
             Value @default = kind < 2 && place >= firstDefault ? function.Defaults[place - firstDefault]
                 : kind == 3 ? function.KeywordDefaults?.Get(code.Parameters[place]) ?? default : default;
-            parameters.Add(call.Meter, new TupleObject(
-                code.Parameters[place], (long)kind, @default.IsBound, @default.IsBound ? @default : Value.None));
+            parameters.Add(call.Meter, call.Meter.TakeObject(new TupleObject(
+                code.Parameters[place], (long)kind, @default.IsBound, @default.IsBound ? @default : Value.None)));
         }
         return parameters;
     }

@@ -62,7 +62,9 @@ internal static unsafe partial class FastPaths
         }
         if (source is not string text) return default;
         if (index < 0) index += text.Length;
-        return (ulong)index < (ulong)text.Length && machine.Meter.CodePoints.IsSimple(text) ? CodePoints.Of(text[(int)index]) : default(Value);
+        if ((ulong)index >= (ulong)text.Length || !machine.Meter.CodePoints.IsSimple(text)) return default;
+        char unit = text[(int)index];
+        return unit <= '\xFF' || machine.Meter.TryTakeFreely(ValueMachine.StringBytes(1)) ? CodePoints.Of(unit) : default(Value);
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
@@ -117,7 +119,8 @@ internal static unsafe partial class FastPaths
         (Value first, Value last, int shift) = isReversed ? (to, from, 1) : (from, to, 0);
         int start = first.IsNone ? 0 : Bound(first.Bits, length, shift), count = Math.Max(0, (last.IsNone ? length : Bound(last.Bits, length, shift)) - start);
         if (count == length && !isReversed && source.Ref is not ListObject) return machine.Meter.TryTakeFreely(extraBytes) ? source : default;
-        long bytes = text is not null ? count <= 1 ? 0 : ValueMachine.StringBytes(count) : source.Ref is ListObject ? ListObject.BytesFor(count) : TupleObject.BytesFor(count);
+        long bytes = text is not null ? CodePoints.IsShared(text.AsSpan(start, count)) ? 0 : ValueMachine.StringBytes(count)
+            : source.Ref is ListObject ? ListObject.BytesFor(count) : TupleObject.BytesFor(count);
         if (bytes > MaxBytes || !machine.Meter.HasRoom(bytes + extraBytes)) return default;
         machine.Meter.TakeFromRoom(bytes + extraBytes);
         if (text is not null) return count == 1 ? CodePoints.Of(text[start]) : isReversed ? Reverse(text.AsSpan(start, count)) : text.Substring(start, count);

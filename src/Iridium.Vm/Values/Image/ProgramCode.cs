@@ -94,6 +94,11 @@ internal sealed unsafe class ProgramCode
     /// <summary>Returns the image's <see cref="Unnumbered"/> string with the same content, or the argument if there is none.</summary>
     public string OwnString(string text) => (_unnumbered ??= [.. UnnumberedStrings()]).TryGetValue(text, out string? own) ? own : text;
 
+    private HashSet<string>? _allStrings;
+
+    /// <summary>Returns a string of the image that has the same content, or null.</summary>
+    public string? FindString(string text) => (_allStrings ??= [.. CollectStrings().Keys]).TryGetValue(text, out string? own) ? own : null;
+
     /// <summary>Returns the index of a string if that very object is a constant; otherwise <see cref="Unnumbered"/> or -1.</summary>
     public int NumberOf(string text) => (_strings ??= new ImageStrings(CollectStrings())).NumberOf(text);
 

@@ -95,7 +95,7 @@ public sealed unsafe partial class ValueMachine
             Meter.Debt++;
             FunctionBody body = Function;
             int instruction = (int)(Next - body.Start);
-            if (!isAgain) exception.Traceback.Add(new TracebackEntry(body.Number, instruction));
+            if (!isAgain) Trace(exception, body, instruction);
             isAgain = false;
             if (HandlerAt(body, instruction) is { } range)
             {
@@ -120,6 +120,13 @@ public sealed unsafe partial class ValueMachine
             if (IsExpected(Pop(), exception, out bool done)) return Continue(done);
         }
         return EndWithUncaught(exception);
+    }
+
+    /// <summary>Adds a frame to a traceback. A program can keep an exception that no handler receives, such as one that ends a loop.</summary>
+    private void Trace(ExceptionObject exception, FunctionBody body, int instruction)
+    {
+        Meter.Receive(ExceptionObject.EntryBytes);
+        exception.Traceback.Add(new TracebackEntry(body.Number, instruction));
     }
 
     private HandlerRange? HandlerAt(FunctionBody body, int instruction)
@@ -158,7 +165,7 @@ public sealed unsafe partial class ValueMachine
         for (int depth = Depth; depth > 0; at = Frames[depth--].Call)
         {
             FunctionBody body = Program.FunctionAt(at);
-            if (!isAgain) exception.Traceback.Add(new TracebackEntry(body.Number, (int)(at - body.Start)));
+            if (!isAgain) Trace(exception, body, (int)(at - body.Start));
             isAgain = false;
         }
         if (exception.Class.IsSubclassOf(Classes.Of(ErrorKind.SystemExit))) return Exit(exception);
@@ -250,6 +257,8 @@ public sealed unsafe partial class ValueMachine
     {
         if (what.Ref is not ExceptionObject exception)
             return Throw(ErrorKind.TypeError, "exceptions must derive from BaseException");
+        // The limit is not checked while frames are unwound, and a loop might allocate nothing else.
+        Meter.TakeWithoutFuel(ExceptionObject.EntryBytes);
         if (op->C == 1) (exception.Cause, exception.SuppressContext) = (null, true);
         if (op->B == Op.NoRegister) return Throw(exception);
         Value cause = Register(op->B);
@@ -257,7 +266,7 @@ public sealed unsafe partial class ValueMachine
         {
             if (!type.IsBuiltIn && HasPrelude("raise_from_new"))
                 return Invoke(ReturnKind.Discard, PreludeFunction("raise_from_new"), [exception, type]);
-            cause = new ExceptionObject(type);
+            cause = Meter.TakeObject(new ExceptionObject(type));
         }
         if (!cause.IsNone && cause.Ref is not ExceptionObject)
             return Throw(ErrorKind.TypeError, "exception causes must derive from BaseException");
@@ -284,7 +293,8 @@ public sealed unsafe partial class ValueMachine
         {
             int length = caught.Arguments.Items is [{ String: { } text }, ..] ? text.Length : 0;
             Meter.Work(length / 64);
-            Meter.Take(ExceptionObject.Bytes + 16L * caught.TakeUnchargedEntries() + StringBytes(length));
+            Meter.Take(ExceptionObject.Bytes + ExceptionObject.EntryBytes * caught.TakeUnchargedEntries() + StringBytes(length));
+            Meter.TakeWithoutFuel(TupleObject.BytesFor(Math.Min(caught.Arguments.Count, FreeArguments)) + (caught.Details?.Size ?? 0));
         }
         ref Frame frame = ref Frames[Depth];
         Register(op->B) = frame.Handled is { } before ? before : Value.None;

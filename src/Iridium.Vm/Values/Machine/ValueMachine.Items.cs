@@ -38,7 +38,7 @@ public sealed unsafe partial class ValueMachine
                     int count = Meter.CodePoints.Length(text);
                     long index = key.Bits < 0 ? key.Bits + count : key.Bits;
                     if ((ulong)index >= (ulong)count) return Throw(ErrorKind.IndexError, "string index out of range");
-                    Register(op->A) = CodePoints.At(text, Meter.CodePoints.OffsetOf(text, (int)index));
+                    Register(op->A) = Meter.TakeCharacter(CodePoints.At(text, Meter.CodePoints.OffsetOf(text, (int)index)));
                     return true;
             }
         }

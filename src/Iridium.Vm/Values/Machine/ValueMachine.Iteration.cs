@@ -209,7 +209,7 @@ public sealed unsafe partial class ValueMachine
         {
             foreach (Value item in items)
                 if (!((SetObject)target!).TryAdd(Meter, item))
-                    return Invoke(ReturnKind.Discard, PreludeFunction("set_update"), [target, new TupleObject(items)]);
+                    return Invoke(ReturnKind.Discard, PreludeFunction("set_update"), [target, Meter.TakeObject(new TupleObject(items))]);
         }
         return true;
     }

@@ -188,7 +188,7 @@ public sealed unsafe partial class ValueMachine
         {
             "__dict__" => DictionaryOf(type),
             "__class__" => type.Class,
-            "__weakref__" when type.Allows(name) => new MemberObject(name),
+            "__weakref__" when type.Allows(name) => Meter.TakeObject(new MemberObject(name)),
             _ => FindOptional(type, name),
         };
     }
@@ -363,7 +363,7 @@ public sealed unsafe partial class ValueMachine
         {
             case InstanceObject instance when type.Allows(name):
                 // Names in shapes are not metered, so dynamically created names go into a dict.
-                if (name.Length > 1 && instance.Shape.Find(name) < 0 && Program.NumberOf(name) < 0) instance.ToDictionary(Meter);
+                if (!CodePoints.IsShared(name) && instance.Shape.Find(name) < 0 && Program.NumberOf(name) < 0) instance.ToDictionary(Meter);
                 instance.SetAttribute(Meter, name, value);
                 return Value.None;
             case ClassObject { IsBuiltIn: false } @class:

@@ -8,6 +8,9 @@ public sealed unsafe partial class ValueMachine
     /// <summary>The backstop reads clocks, which takes longer than most native functions.</summary>
     private const int CallsPerBackstopCheck = 16;
 
+    /// <summary>The length of the longest 64-bit integer, with its sign.</summary>
+    private const int MaxDigits = 20;
+
     private uint _nativeCalls;
 
     /// <summary>CALLV of a native function, without keyword arguments.</summary>
@@ -21,9 +24,18 @@ public sealed unsafe partial class ValueMachine
             ? Complete(ReturnKind.Store, RunOnStack(native, window, count)) : Invoke(ReturnKind.Store, native, window, count, TupleObject.Empty);
     }
 
-    /// <summary>Converts a number or string to a string, or returns null if a method must be called.</summary>
-    internal static string? StringOf(Value value) => value.Ref is string text ? text
-        : value.IsInteger ? DigitsOf(value.Bits) : null;
+    /// <summary>Converts a number or string to a string and charges for it, or returns null if a method must be called.</summary>
+    internal string? StringOf(Value value)
+    {
+        if (!value.IsInteger) return value.Ref as string;
+        string digits = DigitsOf(value.Bits);
+        if (digits.Length > 1) Meter.TakeWithoutFuel(StringBytes(digits.Length));
+        return digits;
+    }
+
+    /// <summary>The fast path of <see cref="StringOf"/>. It also returns null if the charge could cause a recount.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal string? StringWithoutRecount(Value value) => value.Ref is string text ? text : Meter.HasRoom(StringBytes(MaxDigits)) ? StringOf(value) : null;
 
     /// <remarks>
     /// <c>ToString</c> caches the strings of small numbers, but a restored snapshot would not share them, so memory
@@ -31,7 +43,7 @@ public sealed unsafe partial class ValueMachine
     /// </remarks>
     private static string DigitsOf(long number)
     {
-        Span<char> digits = stackalloc char[20];
+        Span<char> digits = stackalloc char[MaxDigits];
         number.TryFormat(digits, out int length, provider: System.Globalization.CultureInfo.InvariantCulture);
         return length == 1 ? CodePoints.Of(digits[0]) : new string(digits[..length]);
     }
@@ -110,7 +122,8 @@ public sealed unsafe partial class ValueMachine
     {
         if (native.Price != 0) Meter.Work(native.Price);
         var call = new NativeCall(this, ref first, count, native);
-        Value result = Meter.TakeResult(RunCode(ref call));
+        long used = Meter.Used;
+        Value result = Meter.TakeResult(RunCode(ref call), used);
         if (++_nativeCalls % CallsPerBackstopCheck == 0) Meter.CheckBackstop?.Invoke();
         return result;
     }

@@ -17,7 +17,9 @@ internal sealed class BigIntegerObject : HeapObject
     /// <remarks>
     /// Measuring a negative number can make .NET read all its digits, and every comparison needs the size.
     /// </remarks>
-    internal override long Size => 72 + BigInteger.Abs(Number).GetBitLength() / 8;
+    internal override long Size => BytesFor(BigInteger.Abs(Number).GetBitLength());
+
+    internal static long BytesFor(long bits) => 72 + bits / 8;
 
     internal override void Visit(IFieldVisitor fields)
     {

@@ -49,9 +49,9 @@ internal sealed class ExceptionObject : HeapObject
     /// </summary>
     internal Value Detail(string name) => Details?.Get(name) is { IsBound: true } detail ? detail : Attributes?.Get(name) ?? default;
 
-    internal const long Bytes = 220;
+    internal const long Bytes = 220, EntryBytes = 16;
 
-    internal override long Size => Bytes + 16 * Traceback.Count;
+    internal override long Size => Bytes + EntryBytes * Traceback.Count;
 
     /// <summary>The entries of the traceback that have been charged. An exception that is raised again keeps its earlier ones.</summary>
     internal int ChargedEntries;

@@ -35,7 +35,7 @@ internal sealed class RunningTotal(Value start) : LibraryObject(Type)
     /// </summary>
     public Value ChargeResult(Meter meter)
     {
-        if (_total.Ref is BigIntegerObject big) meter.TakeDigitsOf(big.Number);
+        if (_total.Ref is BigIntegerObject big) meter.TakeInteger(big.Number);
         return Result;
     }
 

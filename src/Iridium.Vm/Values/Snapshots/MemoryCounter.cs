@@ -146,7 +146,7 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     /// <summary>Single-character strings are shared by all programs, and are not counted.</summary>
     private void Add(string text)
     {
-        if (text is "" or [<= '\xFF']) return;
+        if (CodePoints.IsShared(text)) return;
         _stringReferences++;
         // Keys and categories recur in every record, and this is faster than looking them up.
         ref string? recent = ref _recent[(text.Length * 31 + text[0] * 7 + text[^1]) & (RecentStrings - 1)];

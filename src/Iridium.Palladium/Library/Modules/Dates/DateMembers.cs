@@ -25,7 +25,7 @@ internal static class DateMembers
             { "isoformat", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).Text) },
             { "ctime", "self, /", (ref NativeCall call) =>
                 DateFormat.Write(call.Meter, "%a %b %e %H:%M:%S %Y", Moment(ref call)) },
-            { "timetuple", "self, /", (ref NativeCall call) => FieldTuple.Of(Moment(ref call), -1) },
+            { "timetuple", "self, /", (ref NativeCall call) => FieldTuple.Of(call.Meter, Moment(ref call), -1) },
             { "strftime", "self, format", Format },
             { "__format__", "self, format, /", DateClasses.Format },
             { "__str__", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).Text) },

@@ -33,9 +33,9 @@ internal static class DateTimeMembers
             { "isoformat", "self, sep='T', timespec='auto'", (ref NativeCall call) =>
                 call.NewString(IsoText.Of(Self(ref call), Separator(ref call), call.String(2))) },
             { "timetuple", "self, /", (ref NativeCall call) =>
-                FieldTuple.Of(Self(ref call), DstFlagOf(Self(ref call))) },
+                FieldTuple.Of(call.Meter, Self(ref call), DstFlagOf(Self(ref call))) },
             { "utctimetuple", "self, /", (ref NativeCall call) =>
-                FieldTuple.Of(new DateTimeObject(DateTimeObject.Check(Self(ref call).Utc)), 0) },
+                FieldTuple.Of(call.Meter, new DateTimeObject(DateTimeObject.Check(Self(ref call).Utc)), 0) },
             { "timestamp", "self, /", Timestamp },
             { "utcoffset", "self, /", (ref NativeCall call) => DateTimeModule.Duration(Self(ref call).Offset) },
             { "dst", "self, /", (ref NativeCall call) => ZoneMembers.Saving(Self(ref call).Zone, Self(ref call)) },

@@ -18,8 +18,9 @@ internal static class FieldTuple
 
     /// <param name="moment">A date and time.</param>
     /// <param name="isSummer">The daylight saving flag: 1, 0, or -1 if unknown.</param>
-    public static TupleObject Of(DateTimeObject moment, int isSummer)
+    public static TupleObject Of(Meter meter, DateTimeObject moment, int isSummer)
     {
+        meter.Take(TupleObject.BytesFor(9));
         DateOnly date = moment.Date;
         long second = moment.OfDay / TimeDeltaObject.Second;
         return new TupleObject(

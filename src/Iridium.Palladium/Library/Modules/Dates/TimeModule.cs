@@ -66,7 +66,7 @@ internal static class TimeModule
 
     private static Value Split(ref NativeCall call, string zone) =>
         call[0].IsNone ? call.Defer("time_with_clock", call.Function!, Clock)
-        : InZone(call.Meter, FieldTuple.Of(WholeSeconds(call[0]), 0), zone, 0);
+        : InZone(call.Meter, FieldTuple.Of(call.Meter, WholeSeconds(call[0]), 0), zone, 0);
 
     private static DateTimeObject WholeSeconds(Value timestamp) =>
         new(DateTimeMembers.FromTimestamp(timestamp.IsFloat ? Math.Floor(timestamp.Float) : timestamp));
@@ -74,7 +74,7 @@ internal static class TimeModule
     private static Value Parse(ref NativeCall call)
     {
         DateTimeObject moment = DateParser.Parse(ref call, 0, out string? zone);
-        return InZone(call.Meter, FieldTuple.Of(moment, zone is null ? -1 : 0), zone, moment.Offset / TimeDeltaObject.Second);
+        return InZone(call.Meter, FieldTuple.Of(call.Meter, moment, zone is null ? -1 : 0), zone, moment.Offset / TimeDeltaObject.Second);
     }
 
     /// <summary>Two fields of a <c>struct_time</c> are not among its items.</summary>

@@ -84,7 +84,7 @@ internal static class ContextMembers
             { "__repr__", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).Describe()) },
             { "create_decimal", "self, a='0', /", Create },
             { "create_decimal_from_float", "self, f, /", (ref NativeCall call) =>
-                Self(ref call).Finish(DecimalObject.Of(call.Float(1)).Charge(call.Meter)) },
+                DecimalMembers.Charged(ref call, Self(ref call).Finish(DecimalObject.Of(call.Float(1)).Charge(call.Meter))) },
             { "Etiny", "self, /", (ref NativeCall call) => Self(ref call).Emin - Self(ref call).Precision + 1 },
             { "Etop", "self, /", (ref NativeCall call) => Self(ref call).Emax - Self(ref call).Precision + 1 },
             { "__copy__", "self, /", (ref NativeCall call) => Self(ref call).Copy(call.Meter) },
@@ -130,7 +130,7 @@ internal static class ContextMembers
     {
         // Converting a float exactly and rounding it takes several microseconds, even for a short result.
         if (PlainData.Unwrap(call[1]).IsFloat) call.Work(50);
-        return Self(ref call).Finish(DecimalMembers.Read(ref call, Self(ref call)).Charge(call.Meter));
+        return DecimalMembers.Charged(ref call, Self(ref call).Finish(DecimalMembers.Read(ref call, Self(ref call)).Charge(call.Meter)));
     }
 
     private static DecimalContext Self(ref NativeCall call) => call.Object<DecimalContext>(0);

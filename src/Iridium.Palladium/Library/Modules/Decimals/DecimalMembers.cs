@@ -33,7 +33,7 @@ internal static class DecimalMembers
             { "__format__", "self, format_spec, /", (ref NativeCall call) =>
                 DecimalText.Format(call.Meter, Context(ref call), Self(ref call), call.String(1)) },
             { "to_eng_string", "self, context=None", (ref NativeCall call) =>
-                DecimalText.Of(call.Meter, Self(ref call), true) },
+                call.NewString(DecimalText.Of(call.Meter, Self(ref call), true)) },
             { "__bool__", "self, /", (ref NativeCall call) => !Self(ref call).IsZero },
             { "__int__", "self, /", (ref NativeCall call) => ToInteger(Expanded(ref call), DecimalRounding.Down) },
             { "__trunc__", "self, /", (ref NativeCall call) => ToInteger(Expanded(ref call), DecimalRounding.Down) },
@@ -109,8 +109,8 @@ internal static class DecimalMembers
         AddOperator(table, "truediv", DecimalArithmetic.Divide);
         AddOperator(table, "floordiv", FloorDivide);
         AddOperator(table, "mod", Remainder);
-        table.AddClassMethod("from_float", "cls, f, /", (ref NativeCall call) => DecimalObject.Of(call[1])?.Charge(call.Meter) is { } exact
-            ? call[0].Ref == exact.Class ? exact : call.Call(call[0], exact)
+        table.AddClassMethod("from_float", "cls, f, /", (ref NativeCall call) => DecimalObject.Of(call[1]) is { } number
+            ? call[0].Ref == number.Class ? Charged(ref call, number) : call.Call(call[0], Charged(ref call, number))
             : throw ProgramErrors.Type("argument must be int or float"));
         return table;
     }
@@ -133,9 +133,11 @@ internal static class DecimalMembers
         ? Charged(ref call, operation(call.Meter, Context(ref call), other, Self(ref call)))
             : SingletonObject.NotImplemented;
 
-    private static Value Charged(ref NativeCall call, DecimalObject result)
+    /// <summary>Charges for a new number, and for the object that holds its digits.</summary>
+    public static Value Charged(ref NativeCall call, DecimalObject result)
     {
         call.Meter.Take(result.Bytes);
+        call.Meter.TakeWithoutFuel(result.DigitsBytes);
         return result.Charge(call.Meter);
     }
 
@@ -190,7 +192,7 @@ internal static class DecimalMembers
     private static DecimalObject Expanded(ref NativeCall call)
     {
         PowersOfTen.Charge(call.Meter, Math.Abs(Self(ref call).Exponent));
-        call.Meter.TakeDigitsOf(Self(ref call).Digits);
+        call.Meter.TakeInteger(Self(ref call).Digits);
         // A decimal digit takes less than half a byte.
         call.Meter.Take(Math.Abs(Self(ref call).Exponent) / 128 * 64);
         return Self(ref call);

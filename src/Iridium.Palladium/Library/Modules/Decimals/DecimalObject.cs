@@ -80,7 +80,9 @@ internal sealed class DecimalObject : LibraryObject
     public int DigitCount => SmallDigits >= 0 ? SmallDecimals.CountDigits(SmallDigits)
         : WideDecimals.TryGet(this, out UInt128 wide) ? WideDecimals.CountDigits(wide) : PowersOfTen.CountDigits(Digits);
 
-    public override long Bytes => 96 + ((_digits.Ref as BigIntegerObject)?.Size ?? 0);
+    public override long Bytes => 96 + DigitsBytes;
+
+    public long DigitsBytes => (_digits.Ref as BigIntegerObject)?.Size ?? 0;
 
     public override void VisitFields(IFieldVisitor fields)
     {

@@ -30,6 +30,7 @@ internal static class DecimalTuple
         };
         Value[] places = meter.NewArray<Value>(number.IsNan && number.Digits.IsZero ? 0 : digits.Length);
         for (int index = 0; index < places.Length; index++) places[index] = digits[index] - '0';
+        meter.Take(TupleObject.BytesFor(0) + TupleObject.BytesFor(3));
         return new TupleObject([number.IsNegative ? 1 : 0, new TupleObject(places), exponent], Type);
     }
 

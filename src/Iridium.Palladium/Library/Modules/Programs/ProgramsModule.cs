@@ -177,7 +177,7 @@ internal static class ProgramsModule
         (string deployment, string key) = (call.String(0), call.String(1));
         if (deployment.Length + key.Length > MaxNameLength) return call.Raise(ErrorKind.ValueError, "the deployment's name or the key is longer than 256 bytes");
         if (deployment.Contains('/')) return call.Raise(ErrorKind.ValueError, "a deployment's name has no slash; pass the key as the second argument");
-        return new ProgramObject(key.Length == 0 ? deployment : $"{deployment}/{key}");
+        return new ProgramObject(key.Length == 0 ? deployment : call.NewString($"{deployment}/{key}").String!);
     }
 
     private static Value Start(ref NativeCall call)

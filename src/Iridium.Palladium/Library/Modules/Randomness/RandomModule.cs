@@ -99,7 +99,7 @@ internal static class RandomModule
         {
             // The result can be as long as its bound.
             call.Work(big.Number.GetBitLength() / 16);
-            call.Meter.TakeDigitsOf(big.Number);
+            call.Meter.TakeInteger(big.Number);
         }
         return value.IsIntegral || value.Ref is BigIntegerObject ? PlainData.Integer(value)
             : throw ProgramErrors.NotAnInteger(call[index]);

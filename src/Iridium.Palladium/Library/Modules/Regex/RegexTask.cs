@@ -78,8 +78,8 @@ internal sealed class RegexTask : NativeIterator
         _kind = (int)kind;
         _matchKind = (int)matchKind;
         _to = _subject.Length(meter);
-        // The registers are allocated on the first step. An iterator keeps them, and its stack.
-        meter.Take(4L * pattern.Program.Registers + (kind == RegexTaskKind.Each ? 1200 : 0));
+        // The registers are allocated on the first step.
+        meter.Take(4L * pattern.Program.Registers);
     }
 
     public static ClassObject Type { get; } =
@@ -111,7 +111,7 @@ internal sealed class RegexTask : NativeIterator
         RegexProgram program = _pattern!.Program;
         _subject ??= RegexSubject.Of(_source);
         int[]? codes = _subject.Decode(call.Machine);
-        MatchState state = _state ?? Begin(program);
+        MatchState state = _state ?? Begin(meter, program);
         _state = null;
         long steps = StepsPerSlice;
         while (true)
@@ -167,8 +167,10 @@ internal sealed class RegexTask : NativeIterator
             : result;
     }
 
-    private MatchState Begin(RegexProgram program)
+    private MatchState Begin(Meter meter, RegexProgram program)
     {
+        // An iterator keeps its registers and its stack. A charge in the constructor would be forgotten by a recount before the first step.
+        if (_kind == (int)RegexTaskKind.Each) meter.Take(4L * program.Registers + 1200);
         MatchState state = MatchState.Rent();
         state.Begin(program, _from);
         return state;

@@ -78,7 +78,7 @@ internal static class ItemFormat
     private static Value Unsigned(Meter meter, ulong number)
     {
         if (number <= long.MaxValue) return (long)number;
-        meter.TakeDigitsOf(number);
+        meter.TakeInteger(number);
         return Value.Of(new BigInteger(number));
     }
 

@@ -212,6 +212,6 @@ internal static class FloatMembers
             number *= 2;
             exponent++;
         }
-        return new TupleObject([call.Meter.TakeResult(Value.Of(new BigInteger(number))), call.Meter.TakeResult(Value.Of(BigInteger.One << exponent))]);
+        return new TupleObject([call.NewInteger(new BigInteger(number)), call.NewInteger(BigInteger.One << exponent)]);
     }
 }

@@ -39,7 +39,7 @@ internal static class IntegerArithmetic
         (BigInteger quotient, BigInteger rest) = BigInteger.DivRem(left, right);
         if (rest.Sign * right.Sign >= 0) return (quotient, rest);
         // The remainder is now as long as the divisor, however short the dividend was.
-        meter.TakeDigitsOf(right);
+        meter.TakeInteger(right);
         return (quotient - 1, rest + right);
     }
 

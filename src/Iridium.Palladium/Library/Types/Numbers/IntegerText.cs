@@ -60,6 +60,7 @@ internal static class IntegerText
         if (isOctalOfOld && digits.AsSpan(0, count).ContainsAnyExcept((byte)0)) return false;
         number = Combine(meter, digits.AsSpan(0, count), radix);
         if (isNegative) number = -number;
+        meter.TakeInteger(number);
         return true;
     }
 

@@ -22,7 +22,7 @@ internal static class TupleMembers
             { "__rmul__", "self, value, /", Multiply },
             { "__hash__", "self, /", static (ref call) => Hash(ref call) },
             { "count", "self, value, /", Count },
-            { "__getnewargs__", "self, /", static (ref call) => new TupleObject([new TupleObject(call.Meter.Copy(Self(ref call).Items))]) },
+            { "__getnewargs__", "self, /", static (ref call) => new TupleObject([call.Meter.TakeObject(new TupleObject(call.Meter.Copy(Self(ref call).Items)))]) },
             { "index", "self, value, start=0, stop=9223372036854775807, /", Index },
         };
         Comparisons.AddTo(table, static value => value.Ref is TupleObject);
@@ -71,8 +71,8 @@ internal static class TupleMembers
     private static Value Hash(ref NativeCall call)
     {
         // Use a plain tuple, or a subclass that builds on this method would recurse.
-        Value plain = new TupleObject(call.Meter.ScratchCopy(Self(ref call).Items));
-        return PlainData.TryHash(call.Meter, plain, call.Meter.Seed, out long hash) ? hash : call.Defer("hash_items", plain);
+        var plain = new TupleObject(call.Meter.ScratchCopy(Self(ref call).Items));
+        return PlainData.TryHash(call.Meter, plain, call.Meter.Seed, out long hash) ? hash : call.Defer("hash_items", call.Meter.TakeObject(plain));
     }
 
     private static Value Count(ref NativeCall call) =>
