@@ -8,7 +8,7 @@ internal sealed partial record HostileLoop(string Name, string Source)
     private static readonly Limits Limits = new() { Fuel = 2_000_000 };
 
     public static IEnumerable<HostileLoop> All =>
-        from section in File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Sweep", "loops.txt")).ReplaceLineEndings("\n").Split("\n### ").Skip(1)
+        from section in SweepMachine.Read("loops.txt").Split("\n### ").Skip(1)
         let parts = section.Split('\n', 2)
         select new HostileLoop(parts[0], Expand(parts[1]));
 

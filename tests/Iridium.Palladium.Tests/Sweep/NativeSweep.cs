@@ -1,4 +1,5 @@
 using Iridium.Vm.Values;
+using static Iridium.Palladium.Tests.Sweep.SweepCalls;
 
 namespace Iridium.Palladium.Tests.Sweep;
 
@@ -7,12 +8,6 @@ internal sealed class NativeSweep
 {
     /// <summary>Two seconds for ten million units of fuel.</summary>
     private const double QuietNanosecondsPerFuel = 200;
-
-    /// <summary>How many of the first small samples are combined in the search for a valid call with several arguments.</summary>
-    private const int CommonSamples = 13;
-
-    /// <summary>How many items of a large sequence become <c>*args</c>.</summary>
-    private const int MaxSpread = 20_000;
 
     /// <summary>The least that a script pays for a call in a loop.</summary>
     private const int FuelOfCall = 3;
@@ -31,11 +26,8 @@ internal sealed class NativeSweep
     private readonly Dictionary<int, Cost> _empty = [];
 
     private readonly SweepMachine _machine = new(fuel: 50_000);
-    private readonly Sample[] _small;
-    private readonly Sample[] _large;
-    private readonly Dictionary<string, Value> _recipes;
+    private readonly SweepCalls _calls;
     private readonly HashSet<string> _alwaysRaise;
-    private readonly Dictionary<Sample, ClassObject> _types = [];
     private readonly int[] _sizes;
     private readonly TimeRatios? _times;
 
@@ -44,21 +36,17 @@ internal sealed class NativeSweep
     public NativeSweep(int[] sizes, TimeRatios? times = null)
     {
         (_sizes, _times) = (sizes, times);
-        _small = [.. _machine.Table("SMALL").Select(entry => new Sample(entry.Name, _ => _machine.Make(entry.Name, entry.Value)))];
-        _large = [.. _machine.Table("LARGE").Select(entry => new Sample(entry.Name, size => _machine.Make(entry.Name, entry.Value, Math.Abs(size)), isLarge: true))];
-        _recipes = _machine.Table("CALLS").ToDictionary();
+        _calls = new SweepCalls(_machine, sizes[0]);
         _alwaysRaise = [.. _machine.Table("ALWAYS_RAISE").Select(entry => entry.Name)];
-        foreach (Sample sample in _small.Concat(_large)) _types[sample] = Classes.Of(sample.Get(sizes[0]));
         foreach (int repetitions in (int[])[0, ShortLoop, LongLoop])
             for (int attempt = 0; attempt < 20; attempt++) MeasureNothing(repetitions);
     }
 
-    public long Calls { get; private set; }
+    public long Calls => _calls.Count;
 
     private bool IsFull => _times is not null;
 
-    public IEnumerable<SweptFunction> Instructions => _machine.Table("INSTRUCTIONS").Select(entry => new SweptFunction(
-        entry.Name, entry.Value, NativeParameters.Parse(string.Join(',', ((FunctionObject)entry.Value.Ref!).Code.Parameters))));
+    public IEnumerable<SweptFunction> Instructions => _machine.Table("INSTRUCTIONS").Select(entry => SweptFunction.OfPython(entry.Name, entry.Value));
 
     /// <summary>The time that a unit of fuel may take now. It is longer while other processes slow an empty loop down.</summary>
     public double NanosecondsPerFuel() =>
@@ -67,10 +55,10 @@ internal sealed class NativeSweep
     /// <returns>What is wrong with the function, or null.</returns>
     public string? Check(SweptFunction function)
     {
-        Sample[][] valid = [.. FindValidCalls(function).Take(IsFull ? 2 : 1)];
+        Sample[][] valid = [.. _calls.FindValid(function).Take(IsFull ? 2 : 1)];
         if (valid.Length == 0 && !_alwaysRaise.Contains(function.Name))
             return $"{function.Name} is not covered: no call of it succeeded. Add a sample or a call to samples.py.";
-        if (valid.Length == 0) valid = [.. Candidates(function).Take(1)];
+        if (valid.Length == 0) valid = [.. _calls.Candidates(function).Take(1)];
         TimeRatio worst = new(0, function.Name);
         foreach (int size in _sizes)
         {
@@ -90,52 +78,15 @@ internal sealed class NativeSweep
         return _times?.Judge(function.Name, worst);
     }
 
-    private static string Describe(SweptFunction function, Sample[] call, int size) =>
-        $"{function.Name}({string.Join(", ", call.Select(sample => sample?.Name ?? "_"))}) with n = {size}";
-
-    private IEnumerable<Sample[]> FindValidCalls(SweptFunction function)
-    {
-        if (!_recipes.TryGetValue(function.Name, out Value recipe))
-            return Candidates(function).Where(call => Measure(function, call, 0).Result.IsBound);
-        Value[] Arguments() => [.. ((TupleObject)_machine.Make(function.Name, recipe).Ref!).Items];
-        Sample[] call = [.. Arguments().Select((argument, place) => new Sample(argument.ToString(), _ => Arguments()[place]))];
-        return Measure(function, call, 0).Result.IsBound ? [call] : [];
-    }
-
-    private IEnumerable<Sample[]> Candidates(SweptFunction function)
-    {
-        int required = Math.Min(function.Parameters.Positional, Array.LastIndexOf(function.Parameters.Required, true) + 1);
-        Sample[][] receivers = function.Owner is null ? [[]] : [.. Receivers(function).Select(receiver => new[] { receiver })];
-        int count = required - (function.Owner is null ? 0 : 1);
-        int[] counts = function.Parameters.Count > required ? [count, count + 1] : [count];
-        return from length in counts
-               from receiver in receivers
-               from rest in Product(length <= 1 ? _small : _small[..(length == 2 ? CommonSamples : 6 - Math.Min(length - 3, 4))], length)
-               select (Sample[])[.. receiver, .. rest];
-    }
-
-    private IEnumerable<Sample> Receivers(SweptFunction function)
-    {
-        ClassObject owner = function.Owner!;
-        if (function.Parameters.Names[0] == "cls") return [Sample.Of(owner.Name, owner)];
-        if (owner.IsSubclassOf(Classes.Of(ErrorKind.BaseException))) return [new Sample(owner.Name, _ => new ExceptionObject(owner, "a"))];
-        return _small.Where(sample => _types[sample].IsSubclassOf(owner));
-    }
-
-    private static IEnumerable<Sample[]> Product(Sample[] samples, int length) =>
-        length <= 0 ? [[]] : from rest in Product(samples, length - 1) from sample in samples select (Sample[])[.. rest, sample];
-
     /// <summary>Checks each sample in each position, and then pairs of the large ones that were not rejected for their type.</summary>
     private IEnumerable<(Sample[] Call, Cost Cost)> Variations(SweptFunction function, Sample[] valid, int size)
     {
         var accepted = new List<(int Place, Sample Sample)>();
         for (int place = 0; place < Math.Max(function.Parameters.Count, valid.Length); place++)
         {
-            bool isReceiver = place == 0 && function.Owner is not null;
-            if (isReceiver && function.Parameters.Names[0] == "cls") continue;
-            foreach (Sample sample in IsFull && size == _sizes[0] ? _large.Concat(_small) : _large)
+            foreach (Sample sample in IsFull && size == _sizes[0] ? _calls.Large.Concat(_calls.Small) : _calls.Large)
             {
-                if (isReceiver && !_types[sample].IsSubclassOf(function.Owner!)) continue;
+                if (!_calls.Fits(function, place, sample)) continue;
                 Sample[] call = With(valid, place, sample);
                 Cost cost = Measure(function, call, size);
                 yield return (call, cost);
@@ -150,15 +101,6 @@ internal sealed class NativeSweep
             Sample[] call = With(With(valid, first.Place, first.Sample), second.Place, second.Sample);
             yield return (call, Measure(function, call, size));
         }
-    }
-
-    /// <summary>Positions in between stay null, which leaves those parameters out.</summary>
-    private static Sample[] With(Sample[] call, int place, Sample sample)
-    {
-        var changed = new Sample[Math.Max(call.Length, place + 1)];
-        call.CopyTo(changed, 0);
-        changed[place] = sample;
-        return changed;
     }
 
     private string? MemoryProblem(SweptFunction function, Sample[] call, int size, Cost cost)
@@ -179,7 +121,7 @@ internal sealed class NativeSweep
         if (!cost.Result.IsBound || cost.Kept < 0 || cost.Allocated < 2 * cost.Kept + 2 * slack) return null;
         Value[] arguments = ArgumentsOf(call, size);
         long before = _machine.Count(arguments);
-        Cost again = Measure(function, call, arguments);
+        Cost again = _calls.Measure(function, call, arguments);
         long kept = _machine.Count([.. arguments, again.Result]) - before;
         return again.Kept >= 0 && kept > 3 * again.Kept + slack ? $"keeps {kept} bytes alive, but is charged {again.Kept}" : null;
     }
@@ -214,7 +156,7 @@ internal sealed class NativeSweep
         (double Ratio, Cost Cost) least = (double.MaxValue, cost);
         foreach (int repetitions in (int[])[0, ShortLoop, LongLoop, LongLoop, LongLoop])
         {
-            if (repetitions > 0) cost = Measure(function, call, ArgumentsOf(call, size), repetitions);
+            if (repetitions > 0) cost = _calls.Measure(function, call, ArgumentsOf(call, size), repetitions);
             (Cost empty, int calls) = (_empty[repetitions], Math.Max(1, repetitions));
             cost = cost with { Nanoseconds = (cost.Nanoseconds - empty.Nanoseconds) / calls, Fuel = (cost.Fuel - empty.Fuel + calls - 1) / calls + FuelOfCall };
             double price = repetitions == LongLoop ? NanosecondsPerFuel() : QuietNanosecondsPerFuel;
@@ -232,39 +174,5 @@ internal sealed class NativeSweep
         return cost;
     }
 
-    /// <summary>The same sample twice gives equal objects, not one object: a comparison has to look at them then.</summary>
-    private static Value[] ArgumentsOf(Sample[] call, int size) =>
-        [.. call.Select((sample, place) => sample?.Get(sample.IsLarge && Array.IndexOf(call, sample) < place ? -size : size) ?? default)];
-
-    private Cost Measure(SweptFunction function, Sample[] call, int size) => Measure(function, call, ArgumentsOf(call, size));
-
-    private Cost Measure(SweptFunction function, Sample[] call, Value[] arguments, int repetitions = 0)
-    {
-        Calls++;
-        NativeParameters parameters = function.Parameters;
-        var meter = Meter.Unlimited();
-        (List<Value> positional, var keywords) = ([], new DictObject(meter));
-        for (int place = 0; place < arguments.Length; place++)
-        {
-            Value argument = arguments[place];
-            if (!argument.IsBound) continue;
-            bool isRest = parameters.TakesRest && place >= parameters.Positional;
-            if (parameters.TakesKeywords && place == parameters.Count - 1 && call[place].IsLarge && argument.Ref is DictObject named) keywords = named;
-            else if (isRest && call[place].IsLarge && argument.Ref is TupleObject or ListObject && place == parameters.Positional)
-                positional.AddRange(Head((argument.Ref as TupleObject)?.Items.ToArray() ?? ((ListObject)argument.Ref!).Items.ToArray()));
-            else if (place == positional.Count && place < parameters.Positional || place >= parameters.Count || parameters.IsCollector(place))
-                positional.Add(argument);
-            else if (place < parameters.PositionalOnly) positional.AddRange([.. Gap(parameters, positional.Count, place), argument]);
-            else keywords.Set(meter, parameters.Names[place], argument);
-        }
-        Cost cost = _machine.Measure(function.Function, [.. positional], keywords, repetitions);
-        if (!cost.IsTypeError)
-            foreach (Sample? sample in call) sample?.Invalidate();
-        return cost;
-    }
-
-    private static IEnumerable<Value> Head(Value[] items) => items.Take(MaxSpread);
-
-    private static IEnumerable<Value> Gap(NativeParameters parameters, int from, int to) =>
-        parameters.Defaults[from..to].Select(value => value.IsBound ? value : 1);
+    private Cost Measure(SweptFunction function, Sample[] call, int size) => _calls.Measure(function, call, size);
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Iridium.Vm.Values;
 using Xunit.Abstractions;
+using static Iridium.Palladium.Tests.Sweep.SweptFunction;
 
 namespace Iridium.Palladium.Tests.Sweep;
 
@@ -75,8 +76,6 @@ public sealed class NativeSweepTests(ITestOutputHelper output)
         Assert.Contains(report, new NativeSweep([8192]).Check(new SweptFunction(flaw, native, native.Parameters)));
     }
 
-    private static bool IsWanted(string name) => (Environment.GetEnvironmentVariable("IRIDIUM_SWEEP") ?? "").Split(',').Any(name.Contains);
-
     /// <summary>Other processes can slow the machine down for seconds, so suspects are checked twice more, after all others.</summary>
     private static IEnumerable<string> Confirm<T>(T[] suspects, Func<T, string?> check)
     {
@@ -87,7 +86,7 @@ public sealed class NativeSweepTests(ITestOutputHelper output)
     private static IEnumerable<string> Sweep(NativeSweep sweep, int part, int parts, Action<string> log)
     {
         SweptFunction[] functions =
-            [.. SweptFunction.Natives().Concat(sweep.Instructions).Where(function => IsWanted(function.Name)).Where((_, index) => index % parts == part)];
+            [.. Natives().Concat(sweep.Instructions).Where(function => IsWanted(function.Name)).Where((_, index) => index % parts == part)];
         foreach (string problem in Confirm(functions, sweep.Check)) yield return problem;
         log($"{sweep.Calls} calls of {functions.Length} functions in {ThreadBackstop.ThreadTime.TotalSeconds:F1} s of CPU");
     }

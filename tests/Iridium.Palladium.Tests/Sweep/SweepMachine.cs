@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Reflection;
+using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
@@ -16,24 +17,23 @@ internal readonly record struct Cost(Value Result, bool IsTypeError, long Fuel, 
 /// <summary>Runs <c>samples.py</c>, makes its samples, and measures calls.</summary>
 internal sealed class SweepMachine
 {
-    private static readonly Lazy<VerifiedImage> Image = new(() =>
-    {
-        PythonScript script = PythonScript.Compile(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Sweep", "samples.py")));
-        return Verifier.Verify(script.Image ?? throw new InvalidScriptException(script.Errors), Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!;
-    });
+    private static readonly Lazy<VerifiedImage> Samples = new(() => Load(PythonScript.Compile(Read("samples.py"))));
 
     private readonly Machine _machine;
     private readonly List<VmEffect> _effects = [];
+    private Value[]? _noGlobals;
 
     /// <param name="fuel">See <see cref="Fuel"/>.</param>
-    public SweepMachine(long fuel)
+    /// <param name="script">A script that begins with <c>samples.py</c>. The machine gets its own image, so compiling affects no other test.</param>
+    public SweepMachine(long fuel, PythonScript? script = null)
     {
         Fuel = fuel;
         var limits = new Vm.Isa.Limits { HeapBytes = 64 << 20, OutputBytes = long.MaxValue / 2 };
-        _machine = new Machine(Image.Value, limits);
+        _machine = new Machine(script is null ? Samples.Value : Load(script), limits);
         Values.SetVariable("hidden", new NativeFunction("hidden", "name", static (ref call) => Hidden(call.String(0))));
         Values.SetVariable("pending", new NativeFunction("pending", "function, *arguments", Pending));
         Values.SetVariable("construct", new NativeFunction("construct", "name, *arguments", Construct));
+        Values.SetVariable("received", new NativeFunction("received", "value", Received));
         Assert.Equal(Stop.Halted, Finish(long.MaxValue / 64));
     }
 
@@ -42,10 +42,13 @@ internal sealed class SweepMachine
 
     public ValueMachine Values => _machine.Values!;
 
+    /// <summary>Returns the text of one of the sweep's files.</summary>
+    public static string Read(string file) => File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Sweep", file)).ReplaceLineEndings("\n");
+
     /// <summary>Runs an action while the program does not refer to the test's own native functions, which no snapshot can name.</summary>
     public void WithoutHelpers(Action action)
     {
-        string[] names = ["hidden", "pending", "construct"];
+        string[] names = ["hidden", "pending", "construct", "received"];
         Value[] helpers = Array.ConvertAll(names, Values.FindVariable);
         foreach (string name in names) Values.SetVariable(name, Value.None);
         action();
@@ -65,6 +68,15 @@ internal sealed class SweepMachine
         _machine.Begin(factory, arguments);
         return Finish(100_000_000) == Stop.Halted
             ? Values.Result : throw new SampleException($"The sample {name} cannot be made: {PythonTraceback.Of(_machine)}");
+    }
+
+    /// <summary>Calls a function, one instruction at a time if there is a <paramref name="trace"/>.</summary>
+    /// <returns>False if it raised an exception or exceeded a limit.</returns>
+    public bool TryRun(Value function, ReadOnlySpan<Value> arguments, long fuel, InstructionTrace? trace)
+    {
+        Reset(Fuel);
+        _machine.Begin(function, arguments);
+        return Finish(fuel, trace) == Stop.Halted;
     }
 
     /// <param name="repetitions">How often to call it in a loop, whatever it raises; 0 for one call whose result is used.</param>
@@ -100,6 +112,23 @@ internal sealed class SweepMachine
         return bytes;
     }
 
+    /// <summary>Like <see cref="Count"/>, without what only module variables refer to. That is most of the heap, and so of the time.</summary>
+    public long CountWithoutGlobals(Value[] values) => WithoutGlobals(() => Count(values));
+
+    /// <summary>Like <see cref="CountWithoutGlobals"/>, for the frames of a call in progress.</summary>
+    public long CountFrames() => WithoutGlobals(() => MemoryCounter.Measure(Values));
+
+    private long WithoutGlobals(Func<long> count)
+    {
+        (Value[] globals, Values.Globals) = (Values.Globals, _noGlobals ??= new Value[Values.Globals.Length]);
+        long bytes = count();
+        Values.Globals = globals;
+        return bytes;
+    }
+
+    private static VerifiedImage Load(PythonScript script) =>
+        Verifier.Verify(script.Image ?? throw new InvalidScriptException(script.Errors), Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!;
+
     /// <summary>Undoes what a swept function may have done to the machine.</summary>
     private void Reset(long instructionFuel)
     {
@@ -109,11 +138,12 @@ internal sealed class SweepMachine
         Values.Meter.ArithmeticContext = null;
     }
 
-    private Stop Finish(long fuel)
+    private Stop Finish(long fuel, InstructionTrace? trace = null)
     {
         for (long end = _machine.FuelUsed + fuel; !_machine.State.Ended && _machine.FuelUsed < end;)
         {
-            Interpreter.Instance.Run(_machine, end - _machine.FuelUsed, _effects);
+            if (trace is null) Interpreter.Instance.Run(_machine, end - _machine.FuelUsed, _effects);
+            else trace.Step(_machine, _effects);
             _effects.Clear();
             if (_machine.PendingRequest is { } request)
                 _machine.Reply(request.Kind == HostRequestKind.Line ? new HostReply.Text("a") : Library.ScriptRunner.ReplyTo(request, (int)_machine.FuelUsed));
@@ -135,6 +165,12 @@ internal sealed class SweepMachine
         Assert.False(native.Code(ref inner).IsBound);
         const BindingFlags hidden = BindingFlags.NonPublic | BindingFlags.Instance;
         return call.Call(call.Machine.BuiltIn("max"), new TupleObject([((Value[])typeof(ValueMachine).GetField("_arguments", hidden)!.GetValue(call.Machine)!)[0]]));
+    }
+
+    private static Value Received(ref NativeCall call)
+    {
+        ValueMachine values = call.Machine;
+        return DataReader.ToValue(values.Meter, DataWriter.ToBytes(call[0]), name => values.FindVariable(name).Ref as ClassObject, values.Program);
     }
 
     private static Value Construct(ref NativeCall call)

@@ -20,6 +20,12 @@ internal sealed record SweptFunction(string Name, Value Function, NativeParamete
         return all.DistinctBy(swept => swept.Function.Ref);
     }
 
+    public static SweptFunction OfPython(string name, Value function) =>
+        new(name, function, NativeParameters.Parse(string.Join(',', ((FunctionObject)function.Ref!).Code.Parameters)));
+
+    /// <summary>Whether <c>IRIDIUM_SWEEP</c> is unset, or lists a part of the name.</summary>
+    public static bool IsWanted(string name) => (Environment.GetEnvironmentVariable("IRIDIUM_SWEEP") ?? "").Split(',').Any(name.Contains);
+
     /// <summary>The factory of named tuples poses as a function.</summary>
     private static string NameOf(ClassObject type) => type is { Name: "function", Create: not null } ? "tuple_factory" : type.Name;
 

@@ -9,7 +9,8 @@ If it reports that something is not covered:
 What is slow only for one combination of arguments, or for code of an unusual shape, belongs in loops.txt.
 
 The test supplies hidden(name), a function of the library that scripts cannot name; pending(function, *arguments), the object
-with which a native function asks to be continued; and construct(class_name, *arguments), which calls a C# constructor.
+with which a native function asks to be continued; construct(class_name, *arguments), which calls a C# constructor; and
+received(value), the copy that another program would get.
 """
 import array, collections, dataclasses, datetime, decimal, functools, hashlib, hmac, itertools, json, operator, random, re, struct, time, types, typing, zlib, zoneinfo
 
@@ -199,6 +200,7 @@ SMALL = {
     "record fields": lambda: hidden("_records.record_fields")(("a",)),
     "record initializer": lambda: hidden("_records.initializer")(("a",), 1, {}, {}, False, None, {}),
     "cache lookup": lambda: hidden("_caching.cache_lookup")({}, [0, 0], True, len),
+    "cached function": lambda: functools.lru_cache(lambda key: 1),
     "partial call": lambda: hidden("_partial.partial_call")(),
     "count": itertools.count,
     "repeat": lambda: itertools.repeat(1, 2),
@@ -313,6 +315,8 @@ LARGE = {
     "itemgetter": lambda n: operator.itemgetter(*[0] * (n // 16)),
     "instance": lambda n: filled(f"a{i}" for i in range(n // 64)),
     "instance with its own shape": lambda n: filled(random.sample("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ", 52)),
+    "instance with new names": lambda n: filled(map(chr, random.sample(range(0x400, 0x4000), 52))),
+    "received instance": lambda n: received(filled(f"{i:048}" for i in random.sample(range(1 << 30), 52))),
     "class": lambda n: type("A", (), {f"a{i}": 1 for i in range(n // 64)}),
     "exception": lambda n: ValueError("a" * n, *[1] * (n // 16)),
     "raised often": lambda n: raised(min(n // 16, 8000)),
