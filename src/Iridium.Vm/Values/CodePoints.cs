@@ -9,72 +9,60 @@ namespace Iridium.Vm.Values;
 /// They differ only in strings that contain surrogate pairs.
 /// </summary>
 /// <remarks>
-/// Each program has one instance, on its <see cref="Meter"/>. It caches the last few long strings so that an indexed
-/// loop does not rescan them. The cache never affects results or fuel.
+/// Each program has one instance, on its <see cref="Meter"/>. A short string is scanned for each question, and a long one only once.
+/// Every answer about a string with surrogates costs fuel, whether or not that string is cached.
 /// </remarks>
-internal sealed class CodePoints
+internal sealed class CodePoints(Meter meter)
 {
-    /// <summary>Shorter strings are scanned every time, which takes a few nanoseconds.</summary>
-    private const int Short = 64;
-
     /// <summary>The interval, in code units, at which the running code point count is recorded.</summary>
     private const int Block = 64;
 
+    /// <summary>Longer strings are scanned once in their lifetime. Recording one takes microseconds, which creating it must have paid for.</summary>
+    private const int Long = 2048;
+
+    private const int UnitsPerFuel = 256;
+
     private static readonly string[] Latin = MakeLatin();
 
-    /// <summary>Longer strings are scanned only once in their lifetime, because the scan is not charged.</summary>
-    private const int Long = 1024;
+    private static readonly ConditionalWeakTable<string, Known> LongStrings = [];
 
-    /// <summary>The same for strings with surrogates, which take longer to scan.</summary>
-    private const int MaxMarkedAgain = 192;
+    /// <summary>A scanner indexes the same string again and again, and a comparison of two alternates between them.</summary>
+    private string? _lastSimple, _earlierSimple;
 
-    private static readonly ConditionalWeakTable<string, StrongBox<Known>> LongStrings = [];
-
-    private readonly Known[] _known = new Known[8];
-    private int _next;
-
-    /// <summary>A scanner indexes the same string again and again.</summary>
-    private string? _lastSimple;
-
-    internal CodePoints()
-    {
-    }
-
-    /// <summary>Whether every code point in the string is a single UTF-16 code unit.</summary>
+    /// <summary>Whether every code point in the string is a single UTF-16 code unit. It costs no fuel.</summary>
     public bool IsSimple(string text)
     {
         if (text.Length <= 16) return !HasSurrogates(text);
-        if (ReferenceEquals(text, _lastSimple)) return true;
-        bool isSimple = text.Length <= Short ? !HasSurrogates(text) : Find(text).Marks is null;
-        if (isSimple) _lastSimple = text;
+        if (ReferenceEquals(text, _lastSimple) || ReferenceEquals(text, _earlierSimple)) return true;
+        bool isSimple = text.Length <= Long ? !HasSurrogates(text) : Find(text).Marks is null;
+        if (isSimple) (_earlierSimple, _lastSimple) = (_lastSimple, text);
         return isSimple;
     }
 
     public static bool HasSurrogates(ReadOnlySpan<char> text) => text.IndexOfAnyInRange('\uD800', '\uDFFF') >= 0;
 
     /// <summary>Returns the number of code points, like <c>len</c>.</summary>
-    public int Length(string text)
-    {
-        if (IsSimple(text)) return text.Length;
-        return text.Length > Short ? Find(text).Count : text.Length - CountPairs(text);
-    }
+    public int Length(string text) => IsSimple(text) ? text.Length : Charge(text)?.Count ?? text.Length - CountPairs(text);
 
     /// <summary>Converts a code point index to an offset. The index can equal the string's length.</summary>
     public int OffsetOf(string text, int index)
     {
         if (IsSimple(text)) return index;
         int offset = 0;
-        if (text.Length > Short)
+        if (Charge(text) is { Marks: { } marks })
         {
-            int[] marks = Find(text).Marks!;
             int block = Array.BinarySearch(marks, index);
             if (block < 0) block = ~block - 1;
-            offset = block * Block;
+            offset = StartAtOrAfter(text, block * Block);
             index -= marks[block];
-            // A surrogate pair that spans two blocks counts toward the first.
-            if (offset > 0 && IsPair(text, offset - 1)) offset++;
         }
-        while (index-- > 0) offset += IsPair(text, offset) ? 2 : 1;
+        // So many code units hold at most so many code points, and at least half as many.
+        while (index > 0)
+        {
+            int end = StartAtOrAfter(text, offset + index);
+            index -= end - offset - CountPairs(text.AsSpan(offset..end));
+            offset = end;
+        }
         return offset;
     }
 
@@ -82,12 +70,9 @@ internal sealed class CodePoints
     public int IndexOf(string text, int offset)
     {
         if (IsSimple(text)) return offset;
-        if (text.Length <= Short) return offset - CountPairs(text.AsSpan(0, offset));
-        int block = Math.Min(offset, text.Length - 1) / Block;
-        int index = Find(text).Marks![block];
-        int start = block * Block;
-        if (start > 0 && IsPair(text, start - 1)) start++;
-        return index + Math.Max(0, offset - start) - CountPairs(text.AsSpan(start, Math.Max(0, offset - start)));
+        if (Charge(text) is not { Marks: { } marks }) return offset - CountPairs(text.AsSpan(0, offset));
+        int block = Math.Min(offset, text.Length - 1) / Block, start = StartAtOrAfter(text, block * Block);
+        return marks[block] + Math.Max(0, offset - start) - CountPairs(text.AsSpan(start, Math.Max(0, offset - start)));
     }
 
     /// <summary>Returns the code point at an offset as a string.</summary>
@@ -130,18 +115,18 @@ internal sealed class CodePoints
         return pairs;
     }
 
-    private Known Find(string text)
+    /// <summary>Skips the second half of a surrogate pair, which counts toward the block in which it begins.</summary>
+    private static int StartAtOrAfter(string text, int offset) => offset > 0 && IsPair(text, offset - 1) ? offset + 1 : offset;
+
+    /// <summary>Charges for one question about a string that has surrogates.</summary>
+    /// <returns>What is recorded about a long string; null for a short one.</returns>
+    private Known? Charge(string text)
     {
-        if (text.Length > Long) return Remember(text);
-        foreach (Known known in _known)
-            if (ReferenceEquals(known.Text, text)) return known;
-        _next = (_next + 1) % _known.Length;
-        // Marking takes longer than an instruction, and a program can make every lookup miss.
-        return _known[_next] = !HasSurrogates(text) ? new Known(text, text.Length, null)
-            : text.Length > MaxMarkedAgain ? Remember(text) : Search(text);
+        meter.Work(text.Length <= Long ? 1 + text.Length / UnitsPerFuel : 2);
+        return text.Length <= Long ? null : Find(text);
     }
 
-    private static Known Remember(string text) => LongStrings.GetValue(text, static text => new(Search(text))).Value;
+    private static Known Find(string text) => LongStrings.GetValue(text, Search);
 
     private static Known Search(string text)
     {
@@ -149,7 +134,7 @@ internal sealed class CodePoints
         int last = marks is null ? 0 : (text.Length - 1) / Block * Block;
         int count = marks is null ? text.Length
             : marks[^1] + text.Length - last - CountPairs(text.AsSpan(last)) - (last > 0 && IsPair(text, last - 1) ? 1 : 0);
-        return new Known(text, count, marks);
+        return new Known(count, marks);
     }
 
     /// <summary>Counts the code points that begin before each block.</summary>
@@ -167,8 +152,7 @@ internal sealed class CodePoints
         return marks;
     }
 
-    /// <param name="Text">The cached string.</param>
     /// <param name="Count">The number of code points.</param>
     /// <param name="Marks">The code points before each block, or null if there are no surrogate pairs.</param>
-    private readonly record struct Known(string Text, int Count, int[]? Marks);
+    private sealed record Known(int Count, int[]? Marks);
 }

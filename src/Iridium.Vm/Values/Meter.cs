@@ -57,7 +57,7 @@ public sealed class Meter
     internal CodePoints CodePoints
     {
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
-        get => _codePoints ??= new();
+        get => _codePoints ??= new(this);
     }
 
     /// <summary>The program's cache for facts about large values, or null until first use. It keeps nothing alive.</summary>

@@ -55,6 +55,19 @@ public sealed class AgreementTests
         Assert.NotEqual(0, inPlace);
     }
 
+    /// <summary>What a dead register holds depends on the engine, so the analysis must not give up on any code that compiles.</summary>
+    [Theory]
+    [InlineData("with open_block():", 18)]
+    [InlineData("for _ in ():", 60)]
+    public void Deeply_nested_code_has_dead_registers(string block, int levels)
+    {
+        IEnumerable<string> blocks = Enumerable.Range(1, levels).Select(level => new string(' ', level) + block);
+        string body = new string(' ', levels + 1) + string.Concat(Enumerable.Repeat("print([1], [2]); ", 200));
+        FunctionBody nested = Verify($"open_block = print\ndef nested():\n{string.Join('\n', blocks)}\n{body}").Values!.Functions.Single(one => one.Code.Name == "nested");
+        nested.Prepare();
+        Assert.False(nested.IsLive(0, nested.Registers - 1));
+    }
+
     /// <summary>When the thread's stack is too deep, the interpreter continues a compiled function and cannot enter its code again.</summary>
     [Fact]
     public void A_full_native_stack_does_not_move_the_end_of_a_slice()

@@ -59,6 +59,20 @@ async def async_generator():
     yield 1
 
 
+class Crowded:
+    "Its instances have had as many different attributes as a class shares shapes for."
+
+
+for code in range(256):
+    setattr(Crowded(), chr(code), 1)
+
+
+def crowded():
+    instance = Crowded()
+    setattr(instance, "other", 1)
+    return instance
+
+
 def started(iterator):
     next(iterator)
     return iterator
@@ -235,6 +249,7 @@ SMALL = {
     "datetime": lambda: datetime.datetime(2024, 1, 2),
     "local datetime": lambda: datetime.datetime(9000, 7, 2, tzinfo=zoneinfo.ZoneInfo("Europe/Berlin")),
     "timedelta": lambda: datetime.timedelta(hours=1),
+    "datetime in another region": lambda: datetime.datetime(9000, 7, 2, tzinfo=zoneinfo.ZoneInfo("America/New_York")),
     "timezone": lambda: datetime.timezone(datetime.timedelta(hours=1)),
     "zone": lambda: zoneinfo.ZoneInfo("Europe/Berlin"),
     "tzinfo": lambda: type("Zone", (datetime.tzinfo,), {})(),
@@ -315,6 +330,7 @@ LARGE = {
     "itemgetter": lambda n: operator.itemgetter(*[0] * (n // 16)),
     "instance": lambda n: filled(f"a{i}" for i in range(n // 64)),
     "instance with its own shape": lambda n: filled(random.sample("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ", 52)),
+    "small instance with its own shape": lambda n: crowded(),
     "instance with new names": lambda n: filled(map(chr, random.sample(range(0x400, 0x4000), 52))),
     "received instance": lambda n: received(filled(f"{i:048}" for i in random.sample(range(1 << 30), 52))),
     "class": lambda n: type("A", (), {f"a{i}": 1 for i in range(n // 64)}),

@@ -68,7 +68,7 @@ internal static unsafe partial class FastPaths
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static int LengthOfOther(ValueMachine machine, Value source) => source.Ref is string text ? machine.Meter.CodePoints.Length(text)
+    private static int LengthOfOther(ValueMachine machine, Value source) => source.Ref is string text ? machine.Meter.CodePoints.IsSimple(text) ? text.Length : -1
         : source.Object is { } item && !item.Class.Has(ClassTraits.Length) ? item.PlainLength : -1;
 
     private static Value IsInstance(ValueMachine _, ref Value value, int __)

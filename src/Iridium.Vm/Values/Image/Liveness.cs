@@ -10,12 +10,10 @@ namespace Iridium.Vm.Values;
 internal static unsafe class Liveness
 {
     /// <summary>
-    /// The analysis needs one pass, plus one per level of loop nesting. Code that needs more is adversarial.
+    /// The analysis needs two passes, plus one per level of loop nesting, and the compiler cannot nest more loops than it has registers.
+    /// No fuel pays for the analysis, so it gives up on an image that was crafted to need more.
     /// </summary>
-    private const int MaxPasses = 64;
-
-    private const int MaxGuardsPerInstruction = 8;
-    private const int MaxWorkPerInstruction = 32;
+    private const int MaxPasses = 300;
 
     /// <returns>
     /// The live set before each instruction and after the last, or null if the analysis would take too long.
@@ -23,29 +21,34 @@ internal static unsafe class Liveness
     public static RegisterSet[]? Of(FunctionBody function)
     {
         ReadOnlySpan<Op> ops = new(function.Start, function.Code.Length);
-        if (FindGuards(function.Code) is not { } guards) return null;
+        int[] handlers = FindHandlers(function.Code);
         var live = new RegisterSet[ops.Length + 1];
-        RegisterSet variables = Variables(function.Code);
-        // No fuel pays for this analysis, so its work is bounded by the size of the function.
-        long passWork = ops.Length;
-        foreach (HandlerRange range in function.Code.Handlers) passWork += (long)range.End - range.First;
-        long work = MaxWorkPerInstruction * (ops.Length + 100L);
+        // What each instruction reads, and what it leaves unchanged.
+        var effects = new (RegisterSet Read, RegisterSet Kept)[ops.Length];
+        RegisterSet variables = Variables(function.Code), all = default;
+        AddRange(ref all, 0, function.Registers);
+        for (int index = 0; index < ops.Length; index++)
+        {
+            effects[index].Kept = all;
+            Apply(in ops[index], ref effects[index].Kept, function);
+            Apply(in ops[index], ref effects[index].Read, function);
+            // Only temporaries die at a write. Variables stay live.
+            effects[index].Read.Add(variables);
+        }
         bool changes = true;
         for (int pass = 0; changes; pass++)
         {
-            if (pass == MaxPasses || pass > 0 && (work -= passWork) < 0) return null;
+            if (pass == MaxPasses) return null;
             changes = false;
             for (int index = ops.Length - 1; index >= 0; index--)
             {
-                RegisterSet before = variables;
-                if (FallsThrough(ops[index].Plain)) before.Add(live[index + 1]);
+                RegisterSet before = FallsThrough(ops[index].Plain) ? live[index + 1] : default;
                 if (IsJump(ops[index].Plain)) before.Add(live[index + ops[index].D / Op.Bytes]);
-                // Only temporaries die at a write. Variables stay live.
-                Apply(in ops[index], ref before, function);
-                before.Add(variables);
-                for (Guard? guard = guards[index]; guard is not null; guard = guard.Other)
+                before.Keep(effects[index].Kept);
+                before.Add(effects[index].Read);
+                if (handlers[index] >= 0)
                 {
-                    HandlerRange range = guard.Range;
+                    HandlerRange range = function.Code.Handlers[handlers[index]];
                     RegisterSet handler = live[range.Handler];
                     handler.Remove(range.Register);
                     before.Add(handler);
@@ -58,20 +61,22 @@ internal static unsafe class Liveness
         return live;
     }
 
-    /// <summary>Returns the handlers that cover each instruction, or null if there are too many.</summary>
-    private static Guard?[]? FindGuards(FunctionCode code)
+    /// <summary>Returns the first handler that covers each instruction, or -1. An exception reaches the others only through that one's code.</summary>
+    private static int[] FindHandlers(FunctionCode code)
     {
-        var guards = new Guard?[code.Length];
-        long guarded = 0;
-        foreach (HandlerRange range in code.Handlers)
+        int[] handlers = new int[code.Length];
+        Array.Fill(handlers, -1);
+        if (code.Handlers.IsEmpty) return handlers;
+        var covering = new PriorityQueue<int, int>();
+        int[] byStart = [.. Enumerable.Range(0, code.Handlers.Length).OrderBy(number => code.Handlers[number].First)];
+        for (int index = 0, started = 0; index < handlers.Length; index++)
         {
-            if ((guarded += range.End - range.First) > MaxGuardsPerInstruction * (code.Length + 100L)) return null;
-            for (int index = range.First; index < range.End; index++) guards[index] = new Guard(range, guards[index]);
+            for (; started < byStart.Length && code.Handlers[byStart[started]].First <= index; started++) covering.Enqueue(byStart[started], byStart[started]);
+            while (covering.Count > 0 && code.Handlers[covering.Peek()].End <= index) covering.Dequeue();
+            if (covering.Count > 0) handlers[index] = covering.Peek();
         }
-        return guards;
+        return handlers;
     }
-
-    private sealed record Guard(HandlerRange Range, Guard? Other);
 
     private static RegisterSet Variables(FunctionCode code)
     {

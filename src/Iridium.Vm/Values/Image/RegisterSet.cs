@@ -37,6 +37,15 @@ internal struct RegisterSet
         _3 |= other._3;
     }
 
+    /// <summary>Removes the registers that are not in another set.</summary>
+    public void Keep(RegisterSet other)
+    {
+        _0 &= other._0;
+        _1 &= other._1;
+        _2 &= other._2;
+        _3 &= other._3;
+    }
+
     public readonly bool Equals(RegisterSet other) =>
         _0 == other._0 && _1 == other._1 && _2 == other._2 && _3 == other._3;
 

@@ -316,12 +316,13 @@ public sealed unsafe partial class ValueMachine
         ClassObject type = Classes.Of(Register(op->B));
         Value wanted = Register(op->C);
         ReadOnlySpan<Value> classes = wanted.Ref is TupleObject tuple ? tuple.Items : new ReadOnlySpan<Value>(in wanted);
-        Meter.Work(classes.Length / 8 * type.Mro.Length);
+        Meter.Work(classes.Length / 8 * 4);
         bool matches = false;
         foreach (Value one in classes)
         {
             if (one.Ref is not ClassObject @class || !@class.IsSubclassOf(Classes.Of(ErrorKind.BaseException)))
                 return Throw(ErrorKind.TypeError, "catching classes that do not inherit from BaseException is not allowed");
+            Meter.Work((type.Mro.Length + @class.Mro.Length) / 32);
             matches |= type.IsSubclassOf(@class);
         }
         Register(op->A) = matches;

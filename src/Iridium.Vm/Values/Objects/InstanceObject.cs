@@ -8,6 +8,9 @@ namespace Iridium.Vm.Values;
 /// </summary>
 internal sealed class InstanceObject : HeapObject
 {
+    /// <summary>It includes part of a <see cref="Shape"/>, because no charge may depend on whether an instance shares its shape.</summary>
+    private const long EmptyBytes = 80;
+
     internal Value[] Slots;
 
     private StrongBox<Value>? _payload;
@@ -31,7 +34,7 @@ internal sealed class InstanceObject : HeapObject
     /// <summary>
     /// Returns the size of a new instance, which has room for as many attributes as earlier instances of its class.
     /// </summary>
-    internal static long BytesFor(ClassObject type) => 56 + 16 * type.SlotCount;
+    internal static long BytesFor(ClassObject type) => EmptyBytes + 16 * type.SlotCount;
 
     /// <summary>
     /// The attributes as a dict. An instance switches to this representation permanently when the program accesses
@@ -126,7 +129,7 @@ internal sealed class InstanceObject : HeapObject
 
     private bool IsSlot(string name) => Class.FindUserMember(name).Ref is MemberObject;
 
-    internal override long Size => 64 + 16 * Slots.Length;
+    internal override long Size => EmptyBytes + 16 * Slots.Length;
 
     internal override void Visit(IFieldVisitor fields)
     {

@@ -27,10 +27,8 @@ internal sealed class Shape
     /// <summary>The hashes of <see cref="_names"/>, if there can be more than <see cref="MaxCompared"/>. It is shared in the same way.</summary>
     private readonly byte[]? _hashes;
 
-    /// <summary>Most shapes have one successor, and a dictionary would be several times their size.</summary>
-    private Shape? _firstNext;
-
-    private Dictionary<string, Shape>? _next;
+    /// <summary>The only successor, or a dictionary of them by name. Most shapes have one, and a dictionary is several times their size.</summary>
+    private object? _next;
 
     public Shape(ClassObject @class, bool isOpen = false)
     {
@@ -45,7 +43,7 @@ internal sealed class Shape
         (_names, _hashes) = (parent._names, parent._hashes);
         if (_names.Length < Count || _names[parent.Count] is not null)
         {
-            _names = new string?[Math.Max(4, System.Numerics.BitOperations.RoundUpToPowerOf2((uint)Count))];
+            _names = new string?[System.Numerics.BitOperations.RoundUpToPowerOf2((uint)Count)];
             Array.Copy(parent._names, _names, parent.Count);
             _hashes = _names.Length > MaxCompared ? new byte[_names.Length] : null;
             for (int slot = 0; _hashes is not null && slot < parent.Count; slot++) _hashes[slot] = parent._hashes?[slot] ?? HashOf(_names[slot]!);
@@ -66,7 +64,7 @@ internal sealed class Shape
     public int Count { get; }
 
     /// <summary>On a class's empty shape, the number of shapes cached for that class.</summary>
-    public int SharedCount { get; private set; }
+    public short SharedCount { get; private set; }
 
     /// <summary>The attribute names in slot order.</summary>
     public string[] Names => _names[..Count]!;
@@ -88,13 +86,16 @@ internal sealed class Shape
     /// <summary>Returns the shape that results from adding an attribute.</summary>
     public Shape With(string name, Meter meter)
     {
-        if (_firstNext is { } first && first._names[Count] == name) return first;
-        if (_next is not null && _next.TryGetValue(name, out Shape? known)) return known;
+        if (_next is Shape only && only._names[Count] == name) return only;
+        if (_next is Dictionary<string, Shape> several && several.TryGetValue(name, out Shape? known)) return known;
         var next = new Shape(this, name);
         if (Class.EmptyShape.SharedCount == MaxShared || meter.SharedShapes >= MaxSharedInProgram) return next;
         Class.EmptyShape.SharedCount++;
         meter.SharedShapes++;
-        return _firstNext is null ? _firstNext = next : (_next ??= [])[name] = next;
+        if (_next is Shape first) _next = new Dictionary<string, Shape> { [first._names[Count]!] = first };
+        if (_next is Dictionary<string, Shape> successors) successors[name] = next;
+        else _next = next;
+        return next;
     }
 
     private static byte HashOf(string name) => (byte)PlainData.HashString(name, Seed);

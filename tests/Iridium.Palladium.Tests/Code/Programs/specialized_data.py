@@ -29,6 +29,7 @@ print([items.pop() for _ in items], [len(items) < 6 and items.append(n) for n in
 rest = iter(range(10))
 print([n + next(rest) for n in rest], [c for c in "a😀b"], attempt(lambda: [1 // (2 - n) for n in range(10**12)]))
 print([n for n in reversed((1, 2))], [p for p in enumerate({"a": 1}.items())], list(zip(range(9), "ab", [1, 2, 3])))
+print(len([list(zip(range(4096), [1], range(4096))) for _ in range(2000)]))
 firsts, seconds = [1, 2, 3], [4, 5]
 print([seconds.pop() + a + b for a, b in zip(firsts, seconds)])
 

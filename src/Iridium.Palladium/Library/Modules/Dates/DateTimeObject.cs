@@ -76,15 +76,22 @@ internal sealed class DateTimeObject : DayObject
 
     public override bool TryHash(Meter meter, int seed, out long hash)
     {
+        ChargeForOffsets(meter, 1);
         hash = _microseconds - ((_isSecond ? _zone?.OffsetOfOtherFold(_microseconds, true) : Offset) ?? 0);
         return true;
     }
 
     public override bool TryEquals(Meter meter, Value other, out bool equal)
     {
-        equal = other.Ref is DateTimeObject moment && (ZoneObject.AreSame(_zone, moment._zone)
-            ? moment._microseconds == _microseconds
-            : moment.Offset.HasValue == Offset.HasValue && moment.Utc == Utc && !IsAmbiguous && !moment.IsAmbiguous);
+        equal = false;
+        if (other.Ref is not DateTimeObject moment) return true;
+        if (ZoneObject.AreSame(_zone, moment._zone)) equal = moment._microseconds == _microseconds;
+        else
+        {
+            ChargeForOffsets(meter, 2);
+            moment.ChargeForOffsets(meter, 2);
+            equal = moment.Offset.HasValue == Offset.HasValue && moment.Utc == Utc && !IsAmbiguous && !moment.IsAmbiguous;
+        }
         return true;
     }
 
@@ -96,9 +103,14 @@ internal sealed class DateTimeObject : DayObject
         order = 0;
         if (other.Ref is not DateTimeObject moment) return false;
         bool isSameZone = ZoneObject.AreSame(_zone, moment._zone);
+        ChargeForOffsets(meter, isSameZone ? 0 : 1);
+        moment.ChargeForOffsets(meter, isSameZone ? 0 : 1);
         if (!isSameZone && moment.Offset.HasValue != Offset.HasValue)
             throw ProgramErrors.Type("can't compare offset-naive and offset-aware datetimes");
         order = isSameZone ? _microseconds.CompareTo(moment._microseconds) : Utc.CompareTo(moment.Utc);
         return true;
     }
+
+    /// <summary>Two searches in a region's table take about as long as a unit of fuel may.</summary>
+    private void ChargeForOffsets(Meter meter, int fuel) => meter.Work(_zone is RegionZone ? fuel : 0);
 }

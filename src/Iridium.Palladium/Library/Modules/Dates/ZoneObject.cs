@@ -1,6 +1,5 @@
 using Iridium.Vm.Values;
 using NodaTime;
-using NodaTime.TimeZones;
 
 namespace Iridium.Palladium.Library.Modules.Dates;
 
@@ -101,50 +100,40 @@ internal sealed class FixedZone : ZoneObject
 /// <summary>A <c>ZoneInfo</c>: a region with its offset history, from the bundled time zone database.</summary>
 internal sealed class RegionZone : ZoneObject
 {
-    /// <summary>Microseconds from the year 1 to 1970.</summary>
-    private const long Epoch = 719_162 * TimeDeltaObject.Day;
-
     private string? _key;
-    private DateTimeZone? _zone;
+    private ZoneTable? _table;
 
     private RegionZone()
         : base(Type)
     {
     }
 
-    private RegionZone(string key, DateTimeZone zone)
+    private RegionZone(string key)
         : base(Type)
     {
         // Do not use the zone's ID, which might be the string object of whichever program asked first.
         _key = key;
-        _zone = zone;
     }
 
     public static ClassObject Type { get; } = new("ZoneInfo", "zoneinfo", BaseType, () => new RegionZone());
 
     public string Key => _key!;
 
-    public override bool NeedsDate => Zone.MinOffset != Zone.MaxOffset;
+    public override bool NeedsDate => Table.NeedsDate;
 
-    private DateTimeZone Zone => _zone ??= DateTimeZoneProviders.Tzdb[Key];
+    private ZoneTable Table => _table ??= ZoneTable.Of(DateTimeZoneProviders.Tzdb[Key]);
 
     /// <summary>The region of a name such as <c>Europe/Berlin</c>, or null.</summary>
     public static RegionZone? Find(string key) =>
-        DateTimeZoneProviders.Tzdb.GetZoneOrNull(key) is { } zone && zone.Id == key ? new RegionZone(key, zone) : null;
+        DateTimeZoneProviders.Tzdb.GetZoneOrNull(key) is { } zone && zone.Id == key ? new RegionZone(key) : null;
 
-    public override long? OffsetAt(long local, bool isSecond) => IntervalAt(local, isSecond).WallOffset.Ticks / 10;
+    public override long? OffsetAt(long local, bool isSecond) => Table.AtLocal(local, isSecond).Offset;
 
-    public override long OffsetAtUtc(long utc, out bool isSecond)
-    {
-        long offset = Zone.GetUtcOffset(ToInstant(utc)).Ticks / 10;
-        ZoneLocalMapping mapping = Zone.MapLocal(ToLocal(utc + offset));
-        isSecond = mapping.Count == 2 && mapping.LateInterval.WallOffset.Ticks / 10 == offset;
-        return offset;
-    }
+    public override long OffsetAtUtc(long utc, out bool isSecond) => Table.OffsetAtUtc(utc, out isSecond);
 
-    public override string? NameAt(long local, bool isSecond) => IntervalAt(local, isSecond).Name;
+    public override string? NameAt(long local, bool isSecond) => Table.AtLocal(local, isSecond).Name;
 
-    public override long? SavingAt(long local, bool isSecond) => IntervalAt(local, isSecond).Savings.Ticks / 10;
+    public override long? SavingAt(long local, bool isSecond) => Table.AtLocal(local, isSecond).Saving;
 
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _key);
 
@@ -158,20 +147,5 @@ internal sealed class RegionZone : ZoneObject
     {
         equal = other.Ref is RegionZone zone && zone.Key == Key;
         return true;
-    }
-
-    private static Instant ToInstant(long utc) =>
-        Instant.FromUnixTimeTicks((Math.Clamp(utc, TimeDeltaObject.Day, 3_652_058 * TimeDeltaObject.Day) - Epoch) * 10);
-
-    private static LocalDateTime ToLocal(long local) => ToInstant(local).InUtc().LocalDateTime;
-
-    /// <summary>
-    /// For a skipped local time, the first occurrence uses the interval before the gap and the second uses the one
-    /// after.
-    /// </summary>
-    private ZoneInterval IntervalAt(long local, bool isSecond)
-    {
-        ZoneLocalMapping mapping = Zone.MapLocal(ToLocal(local));
-        return isSecond ? mapping.LateInterval : mapping.EarlyInterval;
     }
 }

@@ -17,8 +17,13 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
 
     public override long Bytes => base.Bytes + 16L * _sources!.Length;
 
-    internal override long KnownItems =>
-        _sources is [{ Ref: IteratorObject first }, .., { Ref: IteratorObject last }] ? Math.Min(first.KnownItems, last.KnownItems) : 0;
+    internal override long KnownItems => _sources switch
+    {
+        [{ Ref: IteratorObject a }, { Ref: IteratorObject b }] when a != b => Math.Min(a.KnownItems, b.KnownItems),
+        [{ Ref: IteratorObject a }, { Ref: IteratorObject b }, { Ref: IteratorObject c }] when a != b && b != c && a != c =>
+            Math.Min(a.KnownItems, Math.Min(b.KnownItems, c.KnownItems)),
+        _ => 0,
+    };
 
     public override void VisitFields(IFieldVisitor fields)
     {
