@@ -78,7 +78,7 @@ public static class PythonTraceback
     {
         if (machine.Values is null) return null;
         if (Of(machine) is { } traceback) return traceback;
-        // Formatting an object can assign its id(), and inspection must not change the program, so use a copy.
+        // Listing the globals can create the module's object, and inspection must not change the program, so use a copy.
         Machine? copy = Snapshot.Restore(Snapshot.Take(machine), machine.Image, machine.Limits).Machine;
         string[] lines = copy is null ? [] :
         [

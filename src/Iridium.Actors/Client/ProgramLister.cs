@@ -10,6 +10,8 @@ namespace Iridium.Actors.Client;
 /// <summary>Describes programs from the catalog, and the active ones among them as their nodes see them. It activates nothing.</summary>
 internal sealed class ProgramLister(string tenant, ClientContext context)
 {
+    private const string NodeFailed = "its node has failed or is unreachable; its counts are out of date until it is recovered";
+
     private const int FirstPage = 128;
 
     private const int Page = 500;
@@ -42,7 +44,7 @@ internal sealed class ProgramLister(string tenant, ClientContext context)
             descriptions[index] = (stored.Status == ProgramStatus.Faulted ? null : active[record.Id].MaxBy(one => one.Node == owner?.Profile.Alias))
                 ?? (stored.Status != ProgramStatus.Running ? stored
                     : owner is { IsReachable: true } ? stored with { Node = owner.Profile.Alias }
-                    : stored with { Status = ProgramStatus.Stalled, Node = owner?.Profile.Alias, Detail = "its node has failed or is unreachable" });
+                    : stored with { Status = ProgramStatus.Stalled, Node = owner?.Profile.Alias, Detail = NodeFailed });
         }
         return descriptions;
     }

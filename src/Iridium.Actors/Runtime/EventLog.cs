@@ -155,5 +155,7 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
 
     public ReplayDivergenceException Diverged(string how) => new(
         $"The replay diverged after {Progress.Steps:N0} steps: {how}. Iridium {Engine.ToText()} wrote the journal, and this is "
-        + $"{Engine.Current.ToText()}. Resume the program on the version that wrote it and stop that node gracefully, or delete the program.");
+        + (Engine.Equals(Engine.Current)
+            ? "the same build, so please report it as a bug. Restore the program to an earlier event, which undoes the later ones, or delete it."
+            : $"{Engine.Current.ToText()}. Resume the program on the version that wrote it and stop that node gracefully, or delete the program."));
 }

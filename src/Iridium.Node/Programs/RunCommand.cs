@@ -112,7 +112,7 @@ public sealed class RunCommand(
         messages.Write(outcome.Exit switch
         {
             null when interrupted.IsCancellationRequested => "Interrupted.\n",
-            null => $"The script and its programs were stopped after {outcome.Fuel} instructions: --fuel allows {Fuel}.\n",
+            null => $"The script and its programs were stopped after {outcome.Fuel} instructions: the fuel limit (--fuel) is {Fuel}.\n",
             { Crash: { } crash } => crash.Traceback ?? crash.ToText(),
             _ => "",
         });
@@ -194,7 +194,7 @@ public sealed class RunCommand(
         {
             return FuelLeft(machine) > 0
                 ? "Interrupted.\n"
-                : $"{PythonTraceback.LocationOf(machine)}The program was stopped after {machine.FuelUsed} instructions: --fuel allows {Fuel}.\n";
+                : $"{PythonTraceback.LocationOf(machine)}The program was stopped after {machine.FuelUsed} instructions: the fuel limit (--fuel) is {Fuel}.\n";
         }
         if (machine.Values is null || LimitTexts.Traceback(machine) is not { } traceback) return null;
         // Repeat the exception after a long traceback, because users read the last line first.

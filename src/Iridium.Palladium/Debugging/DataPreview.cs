@@ -65,13 +65,7 @@ internal sealed class DataPreview(Machine machine)
 
     private static Value[] Parts(Value plan) => plan.Ref is TupleObject { Count: > 3 } step ? step.Items[3..].ToArray() : [];
 
-    private string Of(Value value)
-    {
-        machine.Values!.HidesIdentities = true;
-        string text = ValuePreview.Of(machine.Values, value);
-        machine.Values.HidesIdentities = false;
-        return text;
-    }
+    private string Of(Value value) => ValuePreview.Of(machine.Values!, value);
 
     private static string Join(IEnumerable<string> arguments) =>
         string.Join(", ", arguments.Take(MaxArguments + 1).Select((text, index) => index < MaxArguments ? text : "…"));

@@ -118,7 +118,8 @@ internal sealed class ValueFingerprint : IFieldVisitor
                     Add(attribute);
                 }
                 break;
-            case LibraryObject or BigIntegerObject or BytesObject or ByteArrayObject or ComplexObject or RangeObject:
+            // A code object never changes, and only a snapshot can visit it.
+            case (LibraryObject and not CodeObject) or BigIntegerObject or BytesObject or ByteArrayObject or ComplexObject or RangeObject:
                 item.Visit(this);
                 break;
         }

@@ -55,19 +55,7 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
         return fingerprint.Hash | 1;
     }
 
-    private string Preview(Value value)
-    {
-        machine.HidesIdentities = true;
-        try
-        {
-            string text = ValuePreview.Of(machine, value, instance => LibraryState.Of(machine, instance));
-            return value.String is null ? text.Replace(" at 0x0>", ">", StringComparison.Ordinal) : text;
-        }
-        finally
-        {
-            machine.HidesIdentities = false;
-        }
-    }
+    private string Preview(Value value) => ValuePreview.Of(machine, value, instance => LibraryState.Of(machine, instance));
 
     private Value Find(string[] steps, out long cost)
     {

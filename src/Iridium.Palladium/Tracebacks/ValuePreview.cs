@@ -6,7 +6,7 @@ namespace Iridium.Palladium.Tracebacks;
 
 /// <summary>
 /// Formats a value to fit on part of a line. The result is like <c>repr</c>, but abbreviated and computed without
-/// running user code.
+/// running user code. The program cannot observe it, so it shows no addresses.
 /// </summary>
 internal sealed class ValuePreview(ValueMachine machine, Func<InstanceObject, (string Name, Value Value)[]?>? stateOf)
 {
@@ -119,7 +119,7 @@ internal sealed class ValuePreview(ValueMachine machine, Func<InstanceObject, (s
         bool isWhole;
         try
         {
-            isWhole = Representation.TryAppend(ref buffer, machine, value);
+            using (machine.Inspect(meter)) isWhole = Representation.TryAppend(ref buffer, machine, value);
         }
         catch (Exception fault)
             when (fault is ProgramError or MemoryLimitException or WorkLimitException
@@ -129,6 +129,7 @@ internal sealed class ValuePreview(ValueMachine machine, Func<InstanceObject, (s
             isWhole = false;
         }
         string text = isWhole ? buffer.Written.ToString() : $"<{Clipped(Classes.Of(value).IsBuiltIn ? Classes.Of(value).FullName : Classes.Of(value).Name)}>";
+        if (value.String is null) text = text.Replace(" at 0x0>", ">", StringComparison.Ordinal);
         // Releasing the buffer is charged too, and must not fail.
         meter.MaxWork = Vm.Isa.Limits.DefaultInstructionFuel;
         buffer.Release();

@@ -1,5 +1,7 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
+using Iridium.Palladium.Debugging;
 using Iridium.Palladium.Library;
 using Iridium.Vm.Values;
 
@@ -42,6 +44,33 @@ public sealed class HeapSweepTests
             if (real > 1.65 * counted + 32 * Copies) problems.Add($"{name} keeps {real / Copies} bytes alive, but counts as {counted / Copies}");
             long stored = Stored(machine, [.. first, .. later]) - Stored(machine, first);
             if (stored > 1.6 * counted + 32 * Copies) problems.Add($"{name} takes {stored / Copies} bytes of a snapshot, but counts as {counted / Copies}");
+        }
+    }
+
+    /// <summary>A replay does not repeat an operator's look at the variables, so any trace of it would make the replay diverge.</summary>
+    [Fact]
+    public void Inspecting_an_object_of_any_type_does_not_change_the_program()
+    {
+        var machine = new SweepMachine(fuel: 50_000_000);
+        IEnumerable<(string Name, Value Value)> samples = machine.Table("SMALL").Select(entry => (entry.Name, machine.Make(entry.Name, entry.Value)))
+            .Concat(machine.Table("LARGE").Select(entry => ($"<{entry.Name}>", machine.Make(entry.Name, entry.Value, 1024))));
+        List<string> changed = [];
+        foreach ((string name, Value sample) in samples)
+        {
+            machine.Values.SetVariable("inspected", new TupleObject(sample, new TupleObject(sample)));
+            var before = State();
+            var tree = new VariableTree(machine.Values, depth: 0);
+            foreach (VariableNode child in tree.List("inspected", 0, 10)!.Value.Nodes) tree.List(child.Path, 0, 10);
+            tree.Fingerprint(["inspected"], out _);
+            if (State() != before) changed.Add(name);
+        }
+        Assert.Empty(changed);
+
+        (long, long, NativeOutcome, string) State()
+        {
+            var to = new ByteWriter();
+            machine.WithoutHelpers(() => SnapshotWriter.Write(machine.Values, to));
+            return (machine.Values.Meter.Debt, machine.Values.Meter.Used, machine.Values.Outcome, Convert.ToHexString(SHA1.HashData(to.Written)));
         }
     }
 

@@ -15,6 +15,7 @@ received(value), the copy that another program would get.
 import array, collections, dataclasses, datetime, decimal, functools, hashlib, hmac, itertools, json, operator, random, re, struct, time, types, typing, zlib, zoneinfo
 
 D = decimal.Decimal
+inspected = None
 
 
 class Plain:

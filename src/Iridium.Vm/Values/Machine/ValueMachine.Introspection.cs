@@ -5,16 +5,13 @@ namespace Iridium.Vm.Values;
 /// <remarks>Introspection of objects and frames for programs, debuggers and tracebacks.</remarks>
 public sealed unsafe partial class ValueMachine
 {
-    /// <summary>Whether every identity reads as 0, so that a debugger can format an object without numbering it.</summary>
-    internal bool HidesIdentities { get; set; }
-
     /// <summary>The class of the latest exception that was raised for the first time. It is for debuggers, and is not part of a snapshot.</summary>
     internal ClassObject? LastRaised { get; set; }
 
     /// <summary>Implements <c>id()</c>. Objects are numbered on first use.</summary>
     internal long IdentityOf(Value value)
     {
-        if (HidesIdentities) return 0;
+        if (_isInspected) return 0;
         if (value.Ref is HeapObject item and not (TupleObject { IsPlainEmpty: true } or BytesObject { Count: 0 })) return (PlainData.HashIdentity(Meter, item) << 4) + (1L << 32);
         long content = value.Ref is HeapObject ? 0 : value.Bits;
         if (value.Ref is string) PlainData.TryHash(Meter, value, Meter.Seed, out content);

@@ -85,7 +85,7 @@ public sealed unsafe partial class ValueMachine
     internal ILibrary Library => Program.Library;
 
     /// <summary>The meter that tracks the program's memory.</summary>
-    public Meter Meter { get; }
+    public Meter Meter { get; private set; }
 
     internal ProgramCode Program { get; private set; }
 

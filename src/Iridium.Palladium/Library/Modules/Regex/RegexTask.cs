@@ -78,8 +78,8 @@ internal sealed class RegexTask : NativeIterator
         _kind = (int)kind;
         _matchKind = (int)matchKind;
         _to = _subject.Length(meter);
-        // The registers are allocated on the first step.
-        meter.Take(4L * pattern.Program.Registers);
+        // The registers are allocated on the first step, where an iterator pays for them.
+        if (kind != RegexTaskKind.Each) meter.Take(4L * pattern.Program.Registers);
     }
 
     public static ClassObject Type { get; } =
