@@ -287,7 +287,7 @@ public sealed class Meter
     /// <summary>
     /// Like <see cref="Work"/>, but rounded down to whole blocks, because the base cost of a call covers a few items.
     /// </summary>
-    internal void WorkInBulk(long units) => Work(units / 64 * 64);
+    internal void WorkInBulk(long units) => Work(units / 8 * 8);
 
     /// <summary>
     /// The recursion depth of native code. It is limited because a native stack overflow terminates the host process.

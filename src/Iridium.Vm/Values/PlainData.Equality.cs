@@ -83,7 +83,7 @@ internal static partial class PlainData
         {
             // A sticky bit stands in for the discarded bits, so that the conversion rounds correctly.
             ulong top = (ulong)(size >> shift);
-            if (!(size & ((BigInteger.One << shift) - 1)).IsZero) top |= 1;
+            if (BigInteger.TrailingZeroCount(size) < shift) top |= 1;
             result = Math.ScaleB(top, shift);
         }
         if (number.Sign < 0) result = -result;
@@ -137,11 +137,14 @@ internal static partial class PlainData
             case (BytesObject or ByteArrayObject, BytesObject or ByteArrayObject):
                 equal = Bytes(left).SequenceEqual(Bytes(right));
                 return true;
-            case (ComplexObject a, _) when right.Ref is ComplexObject || IsNumber(right):
-                equal = a.Number == ToComplex(right);
+            case (ComplexObject a, ComplexObject b):
+                equal = a.Number == b.Number;
+                return true;
+            case (ComplexObject a, _) when IsNumber(right):
+                equal = a.Number.Imaginary == 0 && CompareNumbers(a.Number.Real, right) == 0;
                 return true;
             case (_, ComplexObject b) when IsNumber(left):
-                equal = ToComplex(left) == b.Number;
+                equal = b.Number.Imaginary == 0 && CompareNumbers(left, b.Number.Real) == 0;
                 return true;
             case (RangeObject a, RangeObject b):
                 equal = a.Count == b.Count && (a.Count == 0 || a.Start == b.Start && (a.Count == 1 || a.Step == b.Step));
@@ -149,7 +152,7 @@ internal static partial class PlainData
             case (SliceObject a, SliceObject b):
                 return TryEqualsAll(meter, [a.Start, a.Stop, a.Step], [b.Start, b.Stop, b.Step], depth, out equal);
             case (BoundMethod a, BoundMethod b):
-                equal = ValueMachine.AreSame(a.Self, b.Self) && ReferenceEquals(a.Function.Ref, b.Function.Ref);
+                equal = ReferenceEquals(a.Function.Ref, b.Function.Ref) && AreSame(meter, a.Self, b.Self);
                 return true;
             case (LibraryObject a, _):
                 using (meter.Nest(depth + 1)) return a.TryEquals(meter, right, out equal);
@@ -158,6 +161,13 @@ internal static partial class PlainData
             default:
                 return true;
         }
+    }
+
+    /// <summary>Implements <c>is</c>, and charges for the strings and large integers that it compares by value.</summary>
+    internal static bool AreSame(Meter meter, Value left, Value right)
+    {
+        if (left.Ref != right.Ref) ChargeForComparison(meter, left, right);
+        return ValueMachine.AreSame(left, right);
     }
 
     /// <summary>Charges for comparing strings, bytes or large integers, by the length that the comparison reads.</summary>
@@ -182,9 +192,6 @@ internal static partial class PlainData
 
     internal static ReadOnlySpan<byte> Bytes(Value value) =>
         value.Ref is BytesObject bytes ? bytes.Bytes : ((ByteArrayObject)value.Ref!).Bytes;
-
-    private static Complex ToComplex(Value value) =>
-        value.Ref is ComplexObject complex ? complex.Number : value.IsFloat ? value.Float : ToFloat(Integer(value));
 
     private static bool TryEqualsAll(
         Meter meter, ReadOnlySpan<Value> left, ReadOnlySpan<Value> right, int depth, out bool equal)

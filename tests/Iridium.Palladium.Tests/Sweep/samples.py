@@ -74,6 +74,18 @@ def crowded():
     return instance
 
 
+def deep(base):
+    for _ in range(120):
+        base = type("Deep", (base,), {"a": 1})
+    return base
+
+
+def emptied(container):
+    while container:
+        container.pop()
+    return container
+
+
 def started(iterator):
     next(iterator)
     return iterator
@@ -165,6 +177,12 @@ SMALL = {
     "2**64": lambda: 2**64,
     "3**150": lambda: 3**150,
     "-1": lambda: -1,
+    "2**1000 + 1": lambda: 2**1000 + 1,
+    "longest decomposition": lambda: "\ufdfa",
+    "63 unprintables": lambda: "\ud7a4" * 63,
+    "63 other bytes": lambda: b"\xff" * 63,
+    "254 digits": lambda: "1" * 254,
+    **{f"deep {base.__name__}": lambda kind=deep(base): kind() for base in (object, int, float, str, bytes, list, dict)},
     "1j": lambda: 1 + 1j,
     "bytearray": lambda: bytearray(b"a\x01"),
     "memoryview": lambda: memoryview(bytearray(b"ab")),
@@ -305,6 +323,9 @@ LARGE = {
     "shared bytes": lambda n: (b"a" * (n // 2) + b"b",) * (n // 256),
     "shared lists": lambda n: [[0] * (n // 8)] * (n // 256),
     "shared integers": lambda n: [1 << n] * (n // 256),
+    "integers as large as floats": lambda n: [2**1000 + 1] * (n // 8),
+    "deep lists": lambda n, kind=deep(list): [kind()] * (n // 8),
+    "method of a string": lambda n: ("a" * n + "b").upper,
     "classes": lambda n: (int,) * (n // 8),
     "deep list": lambda n: nested(min(n // 64, 2000), lambda inner: [inner]),
     "deep tuple": lambda n: nested(min(n // 64, 2000), lambda inner: (inner,)),
@@ -338,9 +359,15 @@ LARGE = {
     "exception": lambda n: ValueError("a" * n, *[1] * (n // 16)),
     "raised often": lambda n: raised(min(n // 16, 8000)),
     "traceback": lambda n: raised(min(n // 16, 8000)).__traceback__,
+    "cleared traceback": lambda n: raised(min(n // 16, 8000)).with_traceback(None),
+    **{f"emptied {kind.__name__}": lambda n, kind=kind: emptied(kind(bytes(n // 16) if kind is bytearray else range(n // 16)))
+       for kind in (list, set, bytearray, collections.deque)},
     "alias": lambda n: types.GenericAlias(list, (int,) * (n // 16)),
     "pattern": lambda n: re.compile("(?i)" + "(?=a)[ab]\\w" * (n // 256)),
     "match": lambda n: re.match("()" * (n // 256) + ".*", "a" * n),
+    "pattern of different letters": lambda n: re.compile("".join(map(chr, random.sample(range(0x400, 0x530), min(n // 64, 300)))), re.I),
+    "unprintable pattern": lambda n: re.compile("\u2028" * min(n // 16, 1000)),
+    "unprintable match": lambda n: re.match(".*", "\u2028" * n),
     "finditer": lambda n: started(re.finditer("x|" + "(?=a)" * (n // 256), "xx")),
     "decimal": lambda n: D("7" * (n // 64)),
     "timezone": lambda n: datetime.timezone(datetime.timedelta(0), "a" * n),

@@ -19,6 +19,9 @@ internal static class Codecs
 
     private static readonly ConcurrentDictionary<string, Codec> Known = [];
 
+    /// <summary>The names in <see cref="Known"/> that are not normalized. Asking the dictionary would take all of its locks.</summary>
+    private static int _spellings;
+
     /// <summary>
     /// All names that Python knows, with null for unsupported encodings. Common encodings do not load this table.
     /// </summary>
@@ -29,8 +32,10 @@ internal static class Codecs
     {
         if (name.Length > MaxNameLength) return null;
         if (Known.TryGetValue(name, out Codec? codec)) return codec;
-        codec = Make(Normalized(name)) ?? All.Value.GetValueOrDefault(Normalized(name))?.Value;
-        if (codec is not null && Known.Count < MaxCached) Known[name] = codec;
+        string normalized = Normalized(name);
+        if (Known.TryGetValue(normalized, out Codec? same)) codec = same;
+        else if ((codec = Make(normalized) ?? All.Value.GetValueOrDefault(normalized)?.Value) is not null) Known[normalized] = codec;
+        if (codec is not null && _spellings < MaxCached && Known.TryAdd(name, codec)) Interlocked.Increment(ref _spellings);
         return codec;
     }
 

@@ -99,6 +99,7 @@ internal static class Encodings
         for (int offset = start; offset < end; offset += CodePoints.IsPair(text, offset) ? 2 : 1)
         {
             int code = Characters.CodeAt(text, offset);
+            call.Work(1);
             switch (errors)
             {
                 case "ignore":

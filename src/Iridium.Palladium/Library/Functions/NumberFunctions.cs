@@ -53,7 +53,7 @@ internal static class NumberFunctions
     {
         if (call[2].IsNone) return call.Defer("power", call[0], call[1]);
         bool arePlain = IntegerMembers.IsInteger(call[0]) && IntegerMembers.IsInteger(call[1]) && IntegerMembers.IsInteger(call[2]);
-        if (!arePlain || Classes.Of(call[0]).FindUserMember("__pow__").IsBound)
+        if (!arePlain || call.Machine.FindUserMember(Classes.Of(call[0]), "__pow__").IsBound)
             return call[0].Ref is InstanceObject
                 ? call.Defer("power_modulo", call[0], call[1], call[2])
                 : call.Raise(ErrorKind.TypeError, "pow() 3rd argument not allowed unless all arguments are integers");

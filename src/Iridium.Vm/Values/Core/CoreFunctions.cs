@@ -73,7 +73,7 @@ internal static class CoreFunctions
         if (wanted.Ref is ClassObject type && (type.Class == Classes.Type || Classes.Of(call[0]) == type))
             // A user's __getattribute__ must not observe lookups that CPython performs in C.
         return Classes.Of(call[0]).OverridesClass && call.Machine.HasPrelude("is_or_feigns")
-            && (call.Machine.IsInUserCode || Classes.Of(call[0]).FindUserMember("__class__").IsBound)
+            && (call.Machine.IsInUserCode || call.Machine.FindUserMember(Classes.Of(call[0]), "__class__").IsBound)
                 ? call.Defer("is_or_feigns", call[0], type) : call.Machine.TypeOf(call[0]).IsSubclassOf(type);
         if (wanted.Ref is ClassObject special && InstanceChecks.TryDecide(call.Machine, call[0], special) is { } isInstance) return isInstance;
         return call.Machine.FindMember(wanted, "__instancecheck__") is { IsBound: true } check

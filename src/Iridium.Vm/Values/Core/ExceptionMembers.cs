@@ -168,6 +168,8 @@ internal static class ExceptionMembers
         call.Meter.Take(16L * entries.Length);
         call.Work(entries.Length / 8);
         Self(ref call).Traceback.Clear();
+        // Only the entries are counted, so the list must not keep the room of a longer traceback.
+        Self(ref call).Traceback.Capacity = entries.Length;
         Self(ref call).Traceback.AddRange(entries);
         Self(ref call).ChargedEntries = entries.Length;
         return call[0];

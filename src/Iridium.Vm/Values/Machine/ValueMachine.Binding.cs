@@ -89,12 +89,11 @@ public sealed unsafe partial class ValueMachine
     private static int IndexOfParameter(FunctionCode code, string name)
     {
         for (int place = code.PositionalOnly; place < code.Parameters.Length; place++)
-        {
-            bool collects = code.TakesRest && place == code.Positional || code.TakesKeywords && place == code.Parameters.Length - 1;
-            if (!collects && code.Parameters[place] == name) return place;
-        }
+            if (!Collects(code, place) && code.Parameters[place] == name) return place;
         return -1;
     }
+
+    private static bool Collects(FunctionCode code, int place) => code.TakesRest && place == code.Positional || code.TakesKeywords && place == code.Parameters.Length - 1;
 
     /// <param name="function">The function that supplies the defaults.</param>
     /// <param name="window">The location of the parameters.</param>
@@ -182,7 +181,7 @@ public sealed unsafe partial class ValueMachine
         if (misplaced.Length > 0)
             return Throw(ErrorKind.TypeError,
                 $"{function.QualifiedName}() got some positional-only arguments passed as keyword arguments: '{misplaced}'");
-        string hint = Suggestion.Sentence(name, code.Parameters.Where(parameter => IndexOfParameter(code, parameter) >= 0));
+        string hint = Suggestion.Sentence(name, code.Parameters.Where((_, place) => place >= code.PositionalOnly && !Collects(code, place)));
         hint = Library.NoteOnKeyword(function.QualifiedName, name) ?? hint;
         return Throw(ErrorKind.TypeError, $"{function.QualifiedName}() got an unexpected keyword argument '{name}'{hint}");
     }

@@ -64,8 +64,7 @@ public sealed unsafe partial class ValueMachine
             case >= Opcode.Eqv and <= Opcode.Ge:
                 return Compare(op);
             case Opcode.Is or Opcode.Isnot:
-                if (Register(op->B).Ref != Register(op->C).Ref) PlainData.ChargeForComparison(Meter, Register(op->B), Register(op->C));
-                Register(op->A) = AreSame(Register(op->B), Register(op->C)) == (op->Plain == Opcode.Is);
+                Register(op->A) = PlainData.AreSame(Meter, Register(op->B), Register(op->C)) == (op->Plain == Opcode.Is);
                 return true;
             case Opcode.In or Opcode.Notin:
                 return Contains(op);

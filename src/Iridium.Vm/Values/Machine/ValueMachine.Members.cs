@@ -53,6 +53,10 @@ public sealed unsafe partial class ValueMachine
         !type.IsBuiltIn && FindMember(type, name) is { Ref: not NativeFunction { Owner: "object" } } own
             ? own : default;
 
+    /// <summary>Like <see cref="ClassObject.FindUserMember"/>, but charged, and cached for a class that has no such member.</summary>
+    internal Value FindUserMember(ClassObject type, string name) =>
+        type.IsBuiltIn || FindMember(type, name).Ref is null or NativeFunction { IsMethod: true } ? default : type.FindUserMember(name);
+
     /// <summary>Finds a member in the MRO, starting at the given index.</summary>
     private Value FindFromMroIndex(ClassObject type, string name, int place) => Locate(type, name, place).Value;
 
@@ -277,7 +281,7 @@ public sealed unsafe partial class ValueMachine
     internal Value SetInObject(Value target, string name, Value value)
     {
         ClassObject type = Classes.Of(target);
-        if (name == "__class__" && !type.FindUserMember(name).IsBound) return ChangeClass(target, value);
+        if (name == "__class__" && !FindUserMember(type, name).IsBound) return ChangeClass(target, value);
         Value member = FindMember(type, name);
         if (member.Object is { Class.IsBuiltIn: false }
             && FindMember(member, value.IsBound ? "__set__" : "__delete__") is { IsBound: true } descriptor)

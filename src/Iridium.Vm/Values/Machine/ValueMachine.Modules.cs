@@ -91,7 +91,7 @@ public sealed unsafe partial class ValueMachine
     {
         for (int module = 0; module < Modules.Length; module++)
             if (!Program.Modules[module].IsLibrary && Program.SlotOf(module, name) is >= 0 and var slot
-                && (!Globals[slot].IsBound || AreSame(Globals[slot], before)))
+                && (!Globals[slot].IsBound || PlainData.AreSame(Meter, Globals[slot], before)))
                 Globals[slot] = value;
     }
 

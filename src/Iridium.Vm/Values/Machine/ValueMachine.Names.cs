@@ -78,7 +78,7 @@ public sealed unsafe partial class ValueMachine
         if (!value.IsBound && op->B != Op.NoRegister) value = Register(op->B).Ref is CellObject cell ? cell.Content : default;
         if (!value.IsBound && Program.SlotOf(Function.Code.Module, name) is >= 0 and var slot) value = GrowingString.Finish(ref Globals[slot], Meter);
         if (!value.IsBound && !Intrinsics.IsHidden(name)) value = Library.BuiltIns.GetValueOrDefault(name);
-        if ((names.Class.FindUserMember("__getitem__").IsBound || names.Class.FindUserMember("__missing__").IsBound)
+        if ((FindUserMember(names.Class, "__getitem__").IsBound || FindUserMember(names.Class, "__missing__").IsBound)
             && !IsFirstReleaseImage)
             return Invoke(ReturnKind.Store, PreludeFunction("name_in_class"),
                 value.IsBound ? [space, name, value] : [space, name]);

@@ -89,12 +89,12 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary><c>__init__</c> fills these types, and a subclass with its own <c>__init__</c> can take different arguments.</summary>
-    private static void DropArgumentsOfInitializer(NativeFunction maker, ClassObject subclass, ref int count, ref TupleObject names)
+    private void DropArgumentsOfInitializer(NativeFunction maker, ClassObject subclass, ref int count, ref TupleObject names)
     {
         int positional = count - names.Count;
         if (maker.Owner is "list" or "set" or "deque" or "bytearray" or "property") (count, names) = (1, TupleObject.Empty);
         else if (maker.Owner is "classmethod" or "staticmethod" && positional > 1) (count, names) = (2, TupleObject.Empty);
-        else if (maker.Owner is "float" or "tuple" or "frozenset" && names.Count > 0 && subclass.FindUserMember("__init__").IsBound)
+        else if (maker.Owner is "float" or "tuple" or "frozenset" && names.Count > 0 && FindUserMember(subclass, "__init__").IsBound)
             (count, names) = (positional, TupleObject.Empty);
     }
 

@@ -132,7 +132,7 @@ public sealed unsafe partial class ValueMachine
         string symbol = NamesOf(op).Symbol;
         if (op->Plain is Opcode.Eqv or Opcode.Ne)
         {
-            Register(op->A) = AreSame(left, right) == (op->Plain == Opcode.Eqv);
+            Register(op->A) = PlainData.AreSame(Meter, left, right) == (op->Plain == Opcode.Eqv);
             return true;
         }
         if (IsComparison(op->Plain))

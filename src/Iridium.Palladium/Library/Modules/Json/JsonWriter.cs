@@ -138,7 +138,7 @@ internal sealed partial class JsonWriter : LibraryObject
     }
 
     private static bool Overrides(ValueMachine machine, Value value, string method) =>
-        Classes.Of(value).FindUserMember(method).IsBound && machine.HasPrelude("json_dump_rest");
+        machine.FindUserMember(Classes.Of(value), method).IsBound && machine.HasPrelude("json_dump_rest");
 
     private bool Begin(Meter meter, Value value, HeapObject items, int count, char begin, char end)
     {

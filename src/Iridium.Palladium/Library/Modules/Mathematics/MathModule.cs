@@ -110,7 +110,7 @@ internal static class MathModule
     {
         if (call[0].IsFloat && Math.Abs(call[0].Float) < 9e18) return (long)round(call[0].Float);
         Value value = PlainData.Unwrap(call[0]);
-        if (call[0].Ref is InstanceObject instance && instance.Class.FindUserMember(method).IsBound)
+        if (call[0].Ref is InstanceObject instance && call.Machine.FindUserMember(instance.Class, method).IsBound)
             return call.Call(call.Machine.FindMember(call[0], method), instance);
         if (value.IsFloat) return Value.Of(Formatting.NumberText.ToInteger(round(value.Float)));
         if (value.IsIntegral) return value.Bits;

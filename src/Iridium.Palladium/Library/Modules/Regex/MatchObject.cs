@@ -82,6 +82,7 @@ internal sealed class MatchObject : LibraryObject
     {
         Value match = Subject.Slice(meter, Start(0), Math.Min(End(0), Start(0) + 200));
         string text = match.Ref is string found ? Literals.Of(found) : Literals.Of(PlainData.Bytes(match));
+        meter.Work(text.Length / 4);
         // CPython truncates here, including the closing quote.
         text = string.Concat(text.EnumerateRunes().Take(50));
         return string.Create(

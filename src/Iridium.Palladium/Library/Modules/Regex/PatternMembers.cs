@@ -19,7 +19,7 @@ internal static class PatternMembers
         { "flags", (ref NativeCall call) => (long)Self(ref call).Program.Flags },
         { "groups", (ref NativeCall call) => Self(ref call).Program.Groups },
         { "groupindex", GroupIndex },
-        { "__repr__", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).Describe()) },
+        { "__repr__", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).Describe(call.Meter)) },
         { "__copy__", "self, /", (ref NativeCall call) => call[0] },
         { "__deepcopy__", "self, memo, /", (ref NativeCall call) => call[0] },
     };

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Globalization;
 using Iridium.Vm.Values;
 
@@ -11,10 +10,15 @@ internal sealed class PatternObject : LibraryObject
     /// The size of the cache of compiled patterns, which all programs share. Long patterns are not cached, because
     /// untrusted code controls their number.
     /// </summary>
-    private const int MaxKept = 500;
-    private const int MaxKeptLength = 500;
+    private const int MaxKept = 512;
+    private const int MaxKeptWeight = 500;
 
-    private static readonly ConcurrentDictionary<(string Text, bool IsString, RegexFlags Flags), RegexProgram> Kept = [];
+    /// <summary>A pattern can be in so many consecutive places. The cache needs no lock, so a program that always misses delays no other.</summary>
+    private const int Ways = 4;
+
+    private static readonly CachedProgram?[] Kept = new CachedProgram?[MaxKept];
+
+    private static uint _misses;
 
     private Value _source;
     private int _flags;
@@ -43,19 +47,19 @@ internal sealed class PatternObject : LibraryObject
 
     public int Length => SourceLength(_source);
 
-    public override long Bytes => BytesFor(Length);
+    public override long Bytes => BytesFor(WeightOf(_source, (RegexFlags)_flags));
 
-    /// <summary>The most that a compiled pattern of that length takes.</summary>
-    public static long BytesFor(int length) => 800 + 100L * length;
+    /// <summary>The most that a compiled pattern of that weight takes.</summary>
+    public static long BytesFor(long weight) => 800 + 100L * weight;
 
     /// <summary>Charges as if the pattern were compiled now. The cache is shared by all programs, so no price may depend on it.</summary>
     public static RegexProgram Compile(Meter meter, Value source, RegexFlags flags)
     {
-        int length = SourceLength(source);
-        meter.Work(20 + (length > MaxKeptLength ? 20L * length : 2 * length));
-        meter.Reserve(BytesFor(length));
+        long weight = WeightOf(source, flags);
+        meter.Work(20 + (weight > MaxKeptWeight ? 20L * weight : 2 * weight));
+        meter.Reserve(BytesFor(weight));
         // An error leaves a few frames of the parser for each open group.
-        meter.Reach(Math.Min(length, 900));
+        meter.Reach(Math.Min(SourceLength(source), 900));
         return Compile(source, flags);
     }
 
@@ -91,10 +95,11 @@ internal sealed class PatternObject : LibraryObject
     }
 
     /// <summary>Formats as <c>re.compile('a+', re.IGNORECASE)</c>.</summary>
-    public string Describe()
+    public string Describe(Meter meter)
     {
         Value source = PlainData.Unwrap(_source);
         string text = source.Ref is string pattern ? Literals.Of(pattern) : Literals.Of(PlainData.Bytes(source));
+        meter.Work(text.Length / 4);
         string result = $"re.compile({text.AsSpan(0, Math.Min(text.Length, 200))}";
         RegexFlags flags = IsString ? Program.Flags & ~RegexFlags.Unicode : Program.Flags;
         string separator = ", ";
@@ -110,16 +115,35 @@ internal sealed class PatternObject : LibraryObject
     private static int SourceLength(Value source) =>
         PlainData.Unwrap(source).Ref is string text ? text.Length : PlainData.Bytes(PlainData.Unwrap(source)).Length;
 
+    /// <summary>The length, plus three for each letter that may become a character set of its own because its case is ignored.</summary>
+    private static long WeightOf(Value source, RegexFlags flags)
+    {
+        const int AsciiLetters = 52;
+        int length = SourceLength(source);
+        if (PlainData.Unwrap(source).Ref is not string text) return length + 3L * Math.Min(length, AsciiLetters);
+        return !flags.HasFlag(RegexFlags.IgnoreCase) && !HasInlineIgnoreCase(text) ? length
+            : length + 3L * (System.Text.Ascii.IsValid(text) ? Math.Min(length, AsciiLetters) : length);
+    }
+
+    private static bool HasInlineIgnoreCase(ReadOnlySpan<char> text)
+    {
+        while (text.IndexOf("(?") is >= 0 and var start)
+            if ((text = text[(start + 2)..].TrimStart("aLmsux")) is ['i', ..]) return true;
+        return false;
+    }
+
     private static RegexProgram Compile(Value source, RegexFlags flags)
     {
         Value plain = PlainData.Unwrap(source);
         string text = plain.Ref as string ?? Meter.Unlimited().ScratchLatin1(PlainData.Bytes(plain));
         var key = (text, plain.Ref is string, flags);
-        if (Kept.TryGetValue(key, out RegexProgram? program)) return program;
-        program = RegexCompiler.Compile(RegexParser.Parse(source, CodePointText.ToCodes(text), flags));
-        if (text.Length > MaxKeptLength) return program;
-        if (Kept.Count >= MaxKept) Kept.Clear();
-        Kept[key] = program;
+        Span<CachedProgram?> places = Kept.AsSpan(key.GetHashCode() & (MaxKept - Ways), Ways);
+        foreach (CachedProgram? place in places)
+            if (place is not null && place.Key == key) return place.Program;
+        RegexProgram program = RegexCompiler.Compile(RegexParser.Parse(source, CodePointText.ToCodes(text), flags));
+        if (WeightOf(source, flags) <= MaxKeptWeight) Volatile.Write(ref places[(int)(_misses++ % Ways)], new CachedProgram(key, program));
         return program;
     }
+
+    private sealed record CachedProgram((string Text, bool IsString, RegexFlags Flags) Key, RegexProgram Program);
 }

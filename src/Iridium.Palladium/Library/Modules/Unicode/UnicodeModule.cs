@@ -64,6 +64,7 @@ internal static class UnicodeModule
     {
         if (!UnicodeData.Instance.Decompositions.TryGetValue(Read(ref call), out (string Tag, int[] Parts) found))
             return "";
+        call.Work(2 * found.Parts.Length);
         IEnumerable<string> parts = found.Parts.Select(part => part.ToString("X4", CultureInfo.InvariantCulture));
         return (found.Tag.Length > 0 ? $"<{found.Tag}> " : "") + string.Join(' ', parts);
     }

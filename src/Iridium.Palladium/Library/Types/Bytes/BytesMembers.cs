@@ -82,7 +82,7 @@ internal static partial class BytesMembers
         bytes = default;
         bool hasEncoding = call.Has(2) || call.Has(3);
         if (!call.Has(1)) return hasEncoding ? throw ProgramErrors.Type($"{(call.Has(2) ? "encoding" : "errors")} without a string argument") : true;
-        if (!hasEncoding && Classes.Of(call[1]).FindUserMember("__bytes__").IsBound) return false;
+        if (!hasEncoding && call.Machine.FindUserMember(Classes.Of(call[1]), "__bytes__").IsBound) return false;
         Value source = BytesLike.Unwrap(call.Meter, call[1]);
         if (source.Ref is string text)
         {
@@ -260,7 +260,7 @@ internal static partial class BytesMembers
             if (!char.IsAsciiHexDigit(text[index]) || index + 1 == text.Length || !char.IsAsciiHexDigit(text[index + 1]))
                 return call.Raise(ErrorKind.ValueError, "non-hexadecimal number found in fromhex() arg at position " +
                     (char.IsAsciiHexDigit(text[index]) ? index + 1 : index));
-            bytes[count++] = Convert.ToByte(text.Substring(index++, 2), 16);
+            bytes[count++] = byte.Parse(text.AsSpan(index++, 2), System.Globalization.NumberStyles.AllowHexSpecifier, provider: null);
         }
         Value made = new BytesObject(bytes[..count]);
         return call[0].Ref == Classes.Bytes ? made : call.Call(call[0], made);

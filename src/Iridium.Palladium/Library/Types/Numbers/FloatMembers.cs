@@ -88,7 +88,7 @@ internal static class FloatMembers
         if (call[1].IsFloat || call[1].IsIntegral) return Payloads.Give(ref call, type, call.Float(1));
         if (call[1].Ref is string digits && TryParseShort(digits, out double parsed)) return Payloads.Give(ref call, type, parsed);
         Value value = BytesLike.Unwrap(call.Meter, call[1]);
-        bool converts = call[1].Ref is InstanceObject own && own.Class.FindUserMember("__float__").IsBound;
+        bool converts = call[1].Ref is InstanceObject own && call.Machine.FindUserMember(own.Class, "__float__").IsBound;
         if (value.Ref is string or BytesObject or ByteArrayObject && !converts)
         {
             string text = value.Ref as string ?? call.Meter.ScratchLatin1(PlainData.Bytes(value));

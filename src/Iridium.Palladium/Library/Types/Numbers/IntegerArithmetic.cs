@@ -71,6 +71,7 @@ internal static class IntegerArithmetic
         if (value.IsZero) return value;
         if (value == BigInteger.MinusOne) return exponent.IsEven ? BigInteger.One : value;
         if (exponent > MaxBits) throw ProgramErrors.Memory();
+        meter.Work(BigInteger.Abs(value).GetBitLength() / 2048);
         // 2 ** n takes n bits, not twice as many.
         long bits = BigInteger.Abs(value).IsPowerOfTwo
             ? (value.GetBitLength() - 1) * (long)exponent + 1 : value.GetBitLength() * (long)exponent;

@@ -176,7 +176,7 @@ internal static class IntegerMembers
         Value value = call.Has(2) ? PlainData.Unwrap(call[1]) : BytesLike.Unwrap(call.Meter, call[1]);
         long radix = !call.Has(2) ? 10 : call[2].Ref is BigIntegerObject ? -1 : call.Integer(2);
         if (radix is not (0 or >= 2 and <= 36)) return call.Raise(ErrorKind.ValueError, "int() base must be >= 2 and <= 36, or 0");
-        bool converts = call[1].Ref is InstanceObject own && !call.Has(2) && own.Class.FindUserMember("__int__").IsBound;
+        bool converts = call[1].Ref is InstanceObject own && !call.Has(2) && call.Machine.FindUserMember(own.Class, "__int__").IsBound;
         if (value.Ref is string or BytesObject or ByteArrayObject && !converts)
             return IntegerText.Parse(call.Meter, value, (int)radix) is { IsBound: true } parsed ? Payloads.Give(ref call, type, parsed)
                 : call.Raise(ErrorKind.ValueError, $"invalid literal for int() with base {radix}: {IntegerText.Describe(value)}");
