@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Iridium.Palladium.Library;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tests.Engines;
 
@@ -33,6 +34,25 @@ public sealed class StaleReferenceTests
         GC.Collect();
         Assert.False(item.IsAlive);
         GC.KeepAlive(machine);
+    }
+
+    [Fact]
+    public void A_class_cache_keeps_nothing_alive_after_a_recount()
+    {
+        PythonScript script = PythonScript.Compile("""
+            import dataclasses
+            @dataclasses.dataclass
+            class Point: x: int
+            Point(1) in [Point(2)]
+            print(Point.__eq__.__closure__)
+            while True: garbage = [0] * 1000
+            """);
+        var limits = Vm.Isa.Limits.Default with { HeapBytes = 2_000_000 };
+        var machine = new Machine(Verifier.Verify(script.Image!, limits, StandardLibrary.Instance).Image!, limits);
+        List<VmEffect> effects = [];
+        Assert.Equal(Stop.OutOfFuel, Interpreter.Instance.Run(machine, 500_000, effects).Stop);
+        Assert.Equal("None\n", Assert.IsType<VmEffect.Print>(Assert.Single(effects)).Text);
+        Assert.True(machine.Values!.FindVariable("Point").Ref is ClassObject { Shortcut: null, LibraryCache: null });
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]

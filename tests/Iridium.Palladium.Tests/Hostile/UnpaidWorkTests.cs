@@ -33,7 +33,7 @@ public sealed class UnpaidWorkTests
     [InlineData(Long + "; s = f'%{s}d'", "s % 1")]
     [InlineData(Long + "; s = '{' + s + '}'", "s.format(1)")]
     [InlineData(Long + "; s += r'\\n'", "re.sub('a', s, '')")]
-    [InlineData(Long + "\nclass A: __slots__ = 'a' + s", "A().__class__ = A")]
+    [InlineData("class A: __slots__ = [f'a{n}' for n in range(5000)]", "A().__class__ = A")]
     [InlineData(Big, "sum([n] * 20)")]
     [InlineData(Big, "math.gcd(n, *[0] * 20)")]
     [InlineData(Groups, "m.lastgroup")]

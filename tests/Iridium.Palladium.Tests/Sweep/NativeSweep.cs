@@ -66,6 +66,7 @@ internal sealed class NativeSweep
             {
                 foreach ((Sample[] varied, Cost cost) in Variations(function, call, size))
                 {
+                    if (cost.Fault is { } fault) return $"{Describe(function, varied, size)}: fails with {fault.GetType().Name}";
                     if (MemoryProblem(function, varied, size, cost) is { } problem) return problem;
                     if (_times is null) continue;
                     TimeRatio ratio = LeastTime(function, varied, size, cost);

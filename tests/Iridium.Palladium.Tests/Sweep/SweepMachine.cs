@@ -12,7 +12,8 @@ namespace Iridium.Palladium.Tests.Sweep;
 /// <param name="Result">What it returned; unbound if it raised an exception or exceeded a limit.</param>
 /// <param name="Charged">All bytes, including scratch memory.</param>
 /// <param name="Kept">Bytes that count against the limit.</param>
-internal readonly record struct Cost(Value Result, bool IsTypeError, long Fuel, long Charged, long Kept, long Allocated, double Nanoseconds);
+/// <param name="Fault">The .NET exception behind a SystemError, or null.</param>
+internal readonly record struct Cost(Value Result, bool IsTypeError, long Fuel, long Charged, long Kept, long Allocated, double Nanoseconds, Exception? Fault);
 
 /// <summary>Runs <c>samples.py</c>, makes its samples, and measures calls.</summary>
 internal sealed class SweepMachine
@@ -99,7 +100,7 @@ internal sealed class SweepMachine
         (bool returned, Value result) = stop == Stop.Halted && Values.Result.Ref is TupleObject pair ? (pair[0].Bits != 0, pair[1]) : default;
         return new Cost(
             returned ? result : default, !returned && Classes.Of(result) == Classes.Of(ErrorKind.TypeError),
-            _machine.FuelUsed - fuel, Values.Meter.TotalBytes - charged, Values.Meter.Used - kept, allocated, time);
+            _machine.FuelUsed - fuel, Values.Meter.TotalBytes - charged, Values.Meter.Used - kept, allocated, time, Values.NativeFault);
     }
 
     /// <summary>The bytes that the memory limit would count if the program kept these values.</summary>
@@ -136,6 +137,7 @@ internal sealed class SweepMachine
         _machine.Abandon();
         Values.LimitRecursion(1000);
         Values.Meter.ArithmeticContext = null;
+        Values.NativeFault = null;
     }
 
     private Stop Finish(long fuel, InstructionTrace? trace = null)

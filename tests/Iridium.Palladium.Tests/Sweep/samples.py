@@ -86,6 +86,22 @@ def emptied(container):
     return container
 
 
+class SlotsAndDict:
+    __slots__ = ("a" * 255, "__dict__")
+
+
+def slots_and_dict():
+    instance = SlotsAndDict()
+    vars(instance)
+    setattr(instance, "a" * 255, 1)
+    return instance
+
+
+class Hashed(str):
+    def __hash__(self):
+        return 1
+
+
 def started(iterator):
     next(iterator)
     return iterator
@@ -220,6 +236,8 @@ SMALL = {
     "super": lambda: super(Plain, Plain()),
     "member": lambda: Slotted.a,
     "slotted": slotted,
+    "slots and dict": slots_and_dict,
+    "key with its own hash": lambda: {Hashed("b"): 1, Hashed("a"): 2},
     "module": lambda: types.ModuleType("a"),
     "Ellipsis": lambda: ...,
     "exception": lambda: raised(1),

@@ -165,7 +165,7 @@ internal static class OutputFunctions
     /// </summary>
     private static Value Parts(ref NativeCall call)
     {
-        var container = (HeapObject)call[0].Ref!;
+        if (call[0].Object is not { } container || !CompoundText.IsCompound(container)) return call.Raise(ErrorKind.TypeError, "expected a container");
         var parts = new ListObject(call.Meter);
         if (call.Machine.IsInProgress("repr_by_parts", container))
         {

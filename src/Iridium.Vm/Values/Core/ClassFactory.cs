@@ -170,6 +170,7 @@ internal sealed class ClassFactory(ValueMachine machine)
                 machine.Meter.Take(ValueMachine.StringBytes(type.Length + name.Length));
                 name = $"_{type.TrimStart('_')}{name}";
             }
+            if (name.Length > MemberObject.MaxNameLength) throw Invalid($"a name in __slots__ can have at most {MemberObject.MaxNameLength} characters");
             AddSlot(names, name);
             if (name != "__dict__") members.Set(machine.Meter, name, new MemberObject(name));
         }

@@ -26,7 +26,9 @@ internal static class FunctionMembers
             "__kwdefaults__", static (ref call) => Self(ref call).KeywordDefaults is { } defaults ? defaults : Value.None,
             static (ref call) => { Self(ref call).KeywordDefaults = call[1].Ref as DictObject; return Value.None; }
         },
-        { "__closure__", static (ref call) => Self(ref call).Cells is { Length: > 0 } cells
+        // The cells of the library's functions hold objects that the VM caches and trusts.
+        { "__closure__", static (ref call) => Self(ref call) is { Cells: { Length: > 0 } cells, Code: var code }
+            && (!call.Machine.Program.Modules[code.Module].IsLibrary || call.Machine.Program.Modules[code.Module].Name == "types")
             ? call.Meter.TakeObject(new TupleObject([.. cells.Select(cell => (Value)cell)])) : Value.None },
         { "__code__", static (ref call) => new CodeObject(Self(ref call).Body) },
         {
@@ -68,7 +70,7 @@ internal static class FunctionMembers
         { "__get__", "self, instance, owner=None, /", static (ref call) => call[0] },
         // A method forwards unknown attributes to its function.
         { "__getattr__", "self, name, /", static (ref call) =>
-            call.Machine.GetAttribute(call.Object<BoundMethod>(0).Function, call.String(1)) },
+            call.Machine.GetAttribute(call.Object<BoundMethod>(0).Function, call.Name(1)) },
         { "__repr__", "self, /", RepresentMethod },
     };
 

@@ -15,13 +15,11 @@ internal static class Intrinsics
         { "_cache_hash", "items, hash, /", static (ref call) =>
             { (call[0].Ref as SetObject)?.CacheHash(call.Meter.Seed, call.Integer(1)); return call[1]; } },
         { "_find_key", "table, key, hash, after, /", FindKey },
-        { "_key_at", "table, index, /", static (ref call) => At(ref call, Table(ref call).KeyAt((int)call.Integer(1))) },
-        { "_item_at", "table, index, /", static (ref call) =>
-            At(ref call, call.Object<DictObject>(0).ItemAt((int)call.Integer(1))) },
-        { "_set_item_at", "table, index, item, /", static (ref call) =>
-            call.Object<DictObject>(0).ItemAt((int)call.Integer(1)) = call[2] },
+        { "_key_at", "table, index, /", static (ref call) => Table(ref call).KeyAt(EntryAt(ref call)) },
+        { "_item_at", "table, index, /", static (ref call) => call.Object<DictObject>(0).ItemAt(EntryAt(ref call)) },
+        { "_set_item_at", "table, index, item, /", static (ref call) => call.Object<DictObject>(0).ItemAt(EntryAt(ref call)) = call[2] },
         { "_remove_at", "table, index, /", static (ref call) =>
-            { OwnTable(ref call).RemoveAt(call.Meter, (int)call.Integer(1)); return Value.None; } },
+            { OwnTable(ref call).RemoveAt(call.Meter, EntryAt(ref call)); return Value.None; } },
         { "_add_hashed", "table, key, hash, item, /", AddHashed },
         { "_finish_strings", "", static (ref call) => { call.Machine.FinishStrings(); return Value.None; } },
         { "_dict_of", "view, /", static (ref call) => call.Object<DictViewObject>(0).Dict },
@@ -44,8 +42,8 @@ internal static class Intrinsics
         ? table : throw new ProgramError(ErrorKind.TypeError, "a constant cannot be changed");
 
     /// <summary>The comparison might have removed the key that was found.</summary>
-    private static Value At(ref NativeCall call, Value found) => found.IsBound
-        ? found : call.Raise(ErrorKind.RuntimeError, "dictionary changed size during iteration");
+    private static int EntryAt(ref NativeCall call) => (int)call.Integer(1) is var index && Table(ref call).IsAt(index)
+        ? index : throw new ProgramError(ErrorKind.RuntimeError, "dictionary changed size during iteration");
 
     private static Value AddHashed(ref NativeCall call)
     {
@@ -61,7 +59,8 @@ internal static class Intrinsics
     {
         HashTable table = Table(ref call);
         long hash = HashOf(call.Meter, call[2]);
-        for (int index = (int)call.Integer(3); (index = table.FindHash(call.Meter, hash, index)) >= 0;)
+        // As in CPython, the search starts again if the previous comparison has removed its key.
+        for (int index = table.IsAt((int)call.Integer(3)) ? (int)call.Integer(3) : -1; (index = table.FindHash(call.Meter, hash, index)) >= 0;)
         {
             call.Work(1);
             if (!PlainData.TryEquals(call.Meter, table.KeyAt(index), call[1], out bool equal)) return -2L - index;

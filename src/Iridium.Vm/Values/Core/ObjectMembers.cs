@@ -36,8 +36,7 @@ internal static class ObjectMembers
         if (type == Classes.None) return Value.None;
         if (type == Classes.Ellipsis) return SingletonObject.Ellipsis;
         if (type == Classes.NotImplemented) return SingletonObject.NotImplemented;
-        if (type.Layout != Classes.Object && call.Machine.IsInUserCode
-            && call.Machine.FindMember(type.Layout, "__new__").Ref != call.Function)
+        if (type.Layout != Classes.Object && call.Machine.FindMember(type.Layout, "__new__").Ref != call.Function)
             return call.Raise(ErrorKind.TypeError, $"object.__new__({type.Name}) is not safe, use {type.Name}.__new__()");
         if (type.IsBuiltIn && type != Classes.Object)
             return call.Raise(ErrorKind.TypeError, $"cannot create '{type.FullName}' instances");

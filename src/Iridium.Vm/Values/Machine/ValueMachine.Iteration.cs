@@ -249,7 +249,7 @@ public sealed unsafe partial class ValueMachine
         {
             if (!more.IsAt(index)) continue;
             Value key = more.KeyAt(index);
-            if (op->C == 1 && key.String is { } name && target.Contains(name))
+            if (op->C == 1 && key.String is { } name && target.TryFind(Meter, key, out int known) && known >= 0)
                 return Throw(ErrorKind.TypeError,
                     $"{NameOfCallee(op)} got multiple values for keyword argument '{name}'");
             if (!target.TrySet(Meter, key, more.ItemAt(index)))

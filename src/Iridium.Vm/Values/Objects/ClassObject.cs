@@ -194,6 +194,9 @@ internal sealed class ClassObject : HeapObject
 
     internal void InvalidateLookups() => _found = null;
 
+    /// <summary>Drops the caches that hold heap objects. No count includes them, because no charge may depend on a cache.</summary>
+    internal void DropCaches() => (LibraryCache, _generatedMethods, Instantiation, Shortcut) = (null, null, default, null);
+
     /// <summary>
     /// Fuel for looking up a name, or 0 if the lookup is quick even when every cache misses. What a program pays must not depend on
     /// caches, so instructions do not cache a lookup that has a price.

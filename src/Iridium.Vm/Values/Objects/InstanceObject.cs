@@ -63,7 +63,10 @@ internal sealed class InstanceObject : HeapObject
     {
         if (Shape.IsOpen || !Shape.HasRoomFor(name))
         {
-            TableFor(ToDictionary(meter), ref name).Set(meter, name, value);
+            DictObject table = TableFor(ToDictionary(meter), ref name);
+            // A slot's key is a new string.
+            if (table != Attributes) meter.Take(ValueMachine.StringBytes(name.Length));
+            table.Set(meter, name, value);
             return;
         }
         int slot = Shape.Find(name);
@@ -114,6 +117,7 @@ internal sealed class InstanceObject : HeapObject
         for (int index = 0; index < attributes.End; index++)
         {
             if (!attributes.IsAt(index) || attributes.KeyAt(index).String is not { } name || !IsSlot(name)) continue;
+            meter.Take(ValueMachine.StringBytes(name.Length + 1));
             attributes.Attributes.Set(meter, $".{name}", attributes.ItemAt(index));
             attributes.RemoveAt(meter, index);
         }
@@ -127,7 +131,7 @@ internal sealed class InstanceObject : HeapObject
         return slots;
     }
 
-    private bool IsSlot(string name) => Class.FindUserMember(name).Ref is MemberObject;
+    private bool IsSlot(string name) => name.Length <= MemberObject.MaxNameLength && Class.FindUserMember(name).Ref is MemberObject;
 
     internal override long Size => EmptyBytes + 16 * Slots.Length;
 

@@ -3,6 +3,9 @@ namespace Iridium.Vm.Values;
 /// <summary>The descriptor for a name in <c>__slots__</c>. The instance holds the value.</summary>
 internal sealed class MemberObject(string name) : LibraryObject(Type)
 {
+    /// <summary>As for an identifier. The names of slots are hashed and copied at no price.</summary>
+    public const int MaxNameLength = 255;
+
     private string? _name = name;
 
     public static ClassObject Type { get; } =

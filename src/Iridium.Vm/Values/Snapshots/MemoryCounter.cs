@@ -80,7 +80,11 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
         }
         if (!_isReadOnly)
         {
-            foreach (ClassObject type in classes) type.KeepSubclasses(_mark);
+            foreach (ClassObject type in classes)
+            {
+                type.KeepSubclasses(_mark);
+                type.DropCaches();
+            }
             Machine.Meter.SharedShapes = classes.Sum(type => type.EmptyShape.SharedCount);
         }
         _texts.Flush();

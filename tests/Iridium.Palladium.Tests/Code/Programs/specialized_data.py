@@ -1,5 +1,5 @@
 # Cases next to the fast paths for displays, comprehensions, comparisons, operators and heaps.
-import bisect, heapq, re
+import bisect, heapq, itertools, json, re
 from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
 from functools import cached_property
@@ -61,6 +61,22 @@ print(attempt(lambda: bisect.bisect(rows, 3, key=attrgetter("x"))), attempt(lamb
 
 for template in [r"<\2|\1>", r"\1\1", r"\3", r"\10", r"\1x\n", "\\", r"\0", r"\\1"]:
     print(repr(attempt(re.sub, "(a)(b)?", template, "ab a")).replace("PatternError", "error"))
+
+
+matches = re.finditer("ab", "a")
+print(next(matches, None), next(matches, None), 1j == 1 << 2000, complex(2**53) == 2**53 + 1, float(2**1000 + 2**947 + 1) > 2.0**1000)
+
+
+class Hashed(str):
+    def __hash__(self):
+        return 1
+
+
+class Data(bytes):
+    pass
+
+
+print(json.dumps({Hashed("b"): 1, Hashed("a"): 2}, sort_keys=True), attempt(next, itertools.starmap(object.__new__, [(Data,)])))
 
 
 class Cached:

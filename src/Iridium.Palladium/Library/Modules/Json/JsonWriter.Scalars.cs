@@ -97,18 +97,15 @@ internal sealed partial class JsonWriter
     {
         meter.Work(4 + dict.Count);
         Value[] keys = meter.NewArray<Value>(dict.Count);
-        int count = 0;
+        Value[] places = meter.Scratch<Value>(dict.Count);
         dict.ChargeForDeletedEntries(meter);
-        for (int index = 0; index < dict.End; index++)
-            if (dict.IsAt(index)) keys[count++] = dict.KeyAt(index);
-        if (!Sorting.TrySort(meter, keys, keys, isReversed: false, raises: true))
+        for (int index = 0, count = 0; index < dict.End; index++)
+            if (dict.IsAt(index)) (keys[count], places[count++]) = (dict.KeyAt(index), index);
+        if (!Sorting.TrySort(meter, keys, places, isReversed: false, raises: true))
             throw ProgramErrors.Type("keys that compare by code of the program cannot be sorted in Iridium");
         var sorted = new DictObject(meter);
-        foreach (Value key in keys)
-        {
-            dict.TryFind(meter, key, out int index);
-            sorted.TrySet(meter, key, dict.ItemAt(index));
-        }
+        sorted.Reserve(meter, dict.Count);
+        foreach (Value place in places) sorted.AddFrom(meter, dict, (int)place.Bits, dict.ItemAt((int)place.Bits));
         return sorted;
     }
 }

@@ -19,7 +19,7 @@ internal sealed class HostObject(string kind, string methods, DictObject? member
     public static MemberTable Table { get; } = new()
     {
         { "__getattr__", "self, name, /", Attribute },
-        { "__getitem__", "self, name, /", static (ref call) => call.Object<HostObject>(0).Fields.Get(call.String(1)) is { IsBound: true } item
+        { "__getitem__", "self, name, /", static (ref call) => call.Object<HostObject>(0).Fields.Get(call.Name(1)) is { IsBound: true } item
             ? item : call.Raise(ErrorKind.KeyError, call.String(1)) },
     };
 
@@ -51,7 +51,7 @@ internal sealed class HostObject(string kind, string methods, DictObject? member
 
     private static Value Attribute(ref NativeCall call)
     {
-        (HostObject self, string name) = (call.Object<HostObject>(0), call.String(1));
+        (HostObject self, string name) = (call.Object<HostObject>(0), call.Name(1));
         if (self.Fields.Get(name) is { IsBound: true } field) return field;
         if (!self._methods!.Contains($" {name} ", StringComparison.Ordinal))
             return call.Raise(ErrorKind.AttributeError, $"'{self.Kind}' object has no attribute '{name}'");

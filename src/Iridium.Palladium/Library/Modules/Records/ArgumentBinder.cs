@@ -26,7 +26,7 @@ internal readonly ref struct ArgumentBinder(
         for (int index = 0; index < keywords.End; index++)
         {
             if (!keywords.IsAt(index)) continue;
-            string name = keywords.KeyAt(index).String!;
+            string name = PlainData.Unwrap(keywords.KeyAt(index)).String ?? throw ProgramErrors.Type("keywords must be strings");
             int place = IndexOfParameter(name);
             if (place < 0) throw Unexpected(meter, name);
             if (values[place].IsBound) throw ProgramErrors.Type($"{function}() got multiple values for argument '{name}'");

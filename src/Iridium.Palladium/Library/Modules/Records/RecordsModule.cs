@@ -64,6 +64,8 @@ internal static class RecordsModule
     private static Value Bind(ref NativeCall call)
     {
         ReadOnlySpan<Value> keywordOnly = call.Has(5) ? call.Object<TupleObject>(5).Items : default;
+        CheckNames(call.Meter, keywordOnly);
+        CheckNames(call.Meter, call.Object<TupleObject>(1).Items);
         var binder = new ArgumentBinder(
             call.String(0), call.Object<TupleObject>(1).Items, keywordOnly, call.Object<DictObject>(2));
         Value[] values = binder.Bind(call.Meter, call.Object<TupleObject>(3).Items, call.Object<DictObject>(4));
@@ -80,11 +82,20 @@ internal static class RecordsModule
         if (call[0].Ref is not InstanceObject instance) return false;
         ReadOnlySpan<Value> names = call.Object<TupleObject>(1).Items;
         ReadOnlySpan<Value> values = call.Object<TupleObject>(2).Items;
+        CheckNames(call.Meter, names);
+        if (values.Length != names.Length) throw ProgramErrors.Value("the numbers of names and values differ");
         call.Work(names.Length + ArgumentBinder.WorkFor(names));
         foreach (Value name in names)
             if (!PlainAttributes.CanSet(call.Machine, instance.Class, name.String!, isRaw: call[3].Bits != 0)) return false;
         for (int index = 0; index < names.Length; index++)
             instance.SetAttribute(call.Meter, names[index].String!, values[index]);
         return true;
+    }
+
+    private static void CheckNames(Meter meter, ReadOnlySpan<Value> names)
+    {
+        meter.Loop(names.Length);
+        foreach (Value name in names)
+            if (name.String is null) throw ProgramErrors.Type("attribute name must be a string");
     }
 }

@@ -87,7 +87,7 @@ internal static partial class RegexMatcher
         {
             int found = text[from..].IndexOf(program.Prefix<T>());
             steps -= (found < 0 ? text.Length - from : found) >> 3;
-            state.Start += found;
+            state.Start = found < 0 ? text.Length + 1 : from + found;
             return found >= 0;
         }
         if (start.First is not { } first) return true;
