@@ -7,15 +7,17 @@ namespace Iridium.Palladium.Library.Formatting;
 internal static class ExceptionText
 {
     private static readonly string[] UnicodeDetails = ["encoding", "object", "start", "end", "reason"];
+    private static readonly string[] QuotedDetails = ["errno", "strerror", "msg", "encoding", "reason"];
 
     /// <summary>Returns the result of <c>str</c>, or null if the default formatting of the arguments applies.</summary>
     public static string? Of(Meter meter, ExceptionObject exception)
     {
         TupleObject arguments = exception.Arguments;
+        if (Is(exception, ErrorKind.OSError) || Is(exception, ErrorKind.SyntaxError) || Is(exception, ErrorKind.UnicodeError)) ChargeForFields(meter, exception);
         if (Is(exception, ErrorKind.OSError) && Detail("errno", 0) is { } number && Detail("strerror", 1) is { } reason)
             return $"[Errno {number}] {reason}{File(": ", "filename")}{File(" -> ", "filename2")}";
         meter.Scan<char>(exception.Detail("filename").String?.Length ?? 0);
-        if (Is(exception, ErrorKind.SyntaxError)) return OfSyntaxError(exception);
+        if (Is(exception, ErrorKind.SyntaxError)) return OfSyntaxError(meter, exception);
         if (arguments.Count == 0) return "";
         return Is(exception, ErrorKind.UnicodeError) ? OfUnicodeError(meter, exception) : null;
 
@@ -35,11 +37,22 @@ internal static class ExceptionText
         };
     }
 
-    private static string? OfSyntaxError(ExceptionObject exception)
+    /// <summary>Any field can be a long string, which the message copies. Of a Unicode error's subject, it quotes only a character.</summary>
+    private static void ChargeForFields(Meter meter, ExceptionObject exception)
+    {
+        long length = 0;
+        foreach (string name in QuotedDetails) length += PlainData.Unwrap(exception.Detail(name)).String?.Length ?? 0;
+        int subject = Is(exception, ErrorKind.UnicodeTranslateError) ? 0 : Is(exception, ErrorKind.UnicodeError) ? 1 : -1;
+        for (int place = 0; place < Math.Min(exception.Arguments.Count, UnicodeDetails.Length); place++)
+            if (place != subject) length += PlainData.Unwrap(exception.Arguments[place]).String?.Length ?? 0;
+        meter.TakeScratch(4 * length);
+    }
+
+    private static string? OfSyntaxError(Meter meter, ExceptionObject exception)
     {
         if (Plain(Field(exception, "msg", 0)) is not { } message) return null;
         string[] place = [];
-        if (exception.Detail("filename").String is { } file) place = [file[(file.LastIndexOf('/') + 1)..]];
+        if (exception.Detail("filename").String is { } file) place = [meter.CopyString(file.AsSpan(file.LastIndexOf('/') + 1))];
         if (exception.Detail("lineno") is { IsInteger: true } line) place = [.. place, $"line {line}"];
         return place.Length == 0 ? message : $"{message} ({string.Join(", ", place)})";
     }

@@ -203,7 +203,7 @@ internal static class NumberText
         if (specification.Sign != 0) throw ProgramErrors.Value("Sign not allowed with integer format specifier 'c'");
         if (specification.IsAlternate)
             throw ProgramErrors.Value("Alternate form (#) not allowed with integer format specifier 'c'");
-        if (number != (long)(ulong)(number & ulong.MaxValue)) throw ProgramErrors.Overflow("Python int too large to convert to C long");
+        if (number < long.MinValue || number > long.MaxValue) throw ProgramErrors.Overflow("Python int too large to convert to C long");
         if (number < 0 || number > 0x10FFFF) throw ProgramErrors.Overflow("%c arg not in range(0x110000)");
         var text = new TextBuffer(buffer.Meter);
         text.AppendCode((int)number);

@@ -142,6 +142,8 @@ internal ref struct PercentFormat
         _taken++;
         if (_values.Ref is DictObject { Class.IsBuiltIn: true } dict && dict.TryFind(_machine.Meter, key, out int index))
             return index >= 0 ? dict.ItemAt(index) : throw new ProgramError(new ExceptionObject(Classes.Of(ErrorKind.KeyError), key));
+        // User code can keep the key.
+        _machine.Meter.Take(ValueMachine.StringBytes(name.Length));
         left = key;
         return _values;
     }

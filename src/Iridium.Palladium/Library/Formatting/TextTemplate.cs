@@ -57,6 +57,8 @@ internal ref struct TextTemplate
         if (field.Conversion is not ('\0' or 'r' or 's' or 'a'))
             throw ProgramErrors.Value($"Unknown conversion specifier {field.Conversion}");
         if (path is null && specification.Ref is string plain && TryWrite(ref result.Buffer, value, field.Conversion, plain)) return;
+        // User code can keep the keys and the specification, which were cut from the template.
+        _machine.Meter.Take(ValueMachine.StringBytes(field.Name!.Length) + ValueMachine.StringBytes(field.Specification.Length));
         result.AddPlaceholder(new TupleObject(
             [value, path is null ? Value.None : path, field.Conversion == '\0' ? "" : field.Conversion.ToString(), specification]));
     }

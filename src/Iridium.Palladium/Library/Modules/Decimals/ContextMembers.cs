@@ -7,6 +7,9 @@ namespace Iridium.Palladium.Library.Modules.Decimals;
 /// </summary>
 internal static class ContextMembers
 {
+    /// <summary><c>MAX_PREC</c> and <c>MAX_EMAX</c> of CPython.</summary>
+    private const long MaxSetting = 999_999_999_999_999_999;
+
     private static readonly string[] Settings = ["prec", "rounding", "Emin", "Emax", "capitals", "clamp", "flags", "traps"];
 
     /// <summary>
@@ -49,17 +52,17 @@ internal static class ContextMembers
         switch (name)
         {
             case "prec":
-                context.Precision = plain.Bits > 0
+                context.Precision = plain.Bits is > 0 and <= MaxSetting
                     ? plain.Bits
                     : throw ProgramErrors.Value("valid range for prec is [1, MAX_PREC]");
                 break;
             case "Emin":
-                context.Emin = plain.Bits <= 0
+                context.Emin = plain.Bits is >= -MaxSetting and <= 0
                     ? plain.Bits
                     : throw ProgramErrors.Value("valid range for Emin is [MIN_EMIN, 0]");
                 break;
             case "Emax":
-                context.Emax = plain.Bits >= 0
+                context.Emax = plain.Bits is >= 0 and <= MaxSetting
                     ? plain.Bits
                     : throw ProgramErrors.Value("valid range for Emax is [0, MAX_EMAX]");
                 break;

@@ -22,6 +22,9 @@ internal enum DecimalKind
 /// </summary>
 internal sealed class DecimalObject : LibraryObject
 {
+    /// <summary>The largest exponent that a number can be created with. Sums and products of exponents then cannot overflow.</summary>
+    public const long MaxExponent = 999_999_999_999;
+
     private static readonly BigInteger Modulus = (BigInteger.One << 61) - 1;
 
     private Value _digits;

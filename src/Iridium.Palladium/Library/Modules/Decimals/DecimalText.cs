@@ -43,7 +43,7 @@ internal static class DecimalText
         {
             if (!long.TryParse(
                 text[(mark + 1)..], NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out exponent)
-                || Math.Abs(exponent) > 999_999_999_999) return null;
+                || exponent is < -DecimalObject.MaxExponent or > DecimalObject.MaxExponent) return null;
             text = text[..mark];
         }
         int point = text.IndexOf('.');

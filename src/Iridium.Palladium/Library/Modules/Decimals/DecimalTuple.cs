@@ -58,6 +58,8 @@ internal static class DecimalTuple
             "F" => new DecimalObject(isNegative, 0, 0, DecimalKind.Infinite),
             "n" => new DecimalObject(isNegative, digits, 0, DecimalKind.Nan),
             "N" => new DecimalObject(isNegative, digits, 0, DecimalKind.SignalingNan),
+            null when parts[2] is { IsInteger: true, Bits: < -DecimalObject.MaxExponent or > DecimalObject.MaxExponent } =>
+                throw ProgramErrors.Overflow("the exponent is too large"),
             null when parts[2].IsInteger => new DecimalObject(isNegative, digits, parts[2].Bits),
             _ => throw ProgramErrors.Value("exponent must be an integer"),
         };

@@ -69,7 +69,8 @@ internal static class Selections
             for (int index = 0; index < result.Length; index++)
             {
                 long drawn = twister.NextBelow(all);
-                while (!chosen.Add(drawn)) drawn = twister.NextBelow(all);
+                // A generator whose state was set to zeros draws the same number for ever.
+                for (; !chosen.Add(drawn); call.Work(1)) drawn = twister.NextBelow(all);
                 result[index] = ItemOf(ref call, population, drawn);
             }
         }
