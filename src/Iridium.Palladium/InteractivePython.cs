@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Iridium.Palladium.Code;
 using Iridium.Palladium.Errors;
+using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library;
 using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Palladium.Names;
@@ -84,7 +85,7 @@ public sealed class InteractivePython
     public ImmutableArray<(string Name, string Value)> Variables()
     {
         ValueMachine values = Machine.Values!;
-        DictObject globals = values.GlobalsOf(values.ModuleOf(ProgramCompiler.MainModule)!, Meter.Unlimited());
+        DictObject globals = values.GlobalsOf(values.ModuleOf(ProgramCompiler.MainModule)!, HostMeter.Create());
         var variables = ImmutableArray.CreateBuilder<(string, string)>();
         for (int index = 0; index < globals.End; index++)
             if (globals.IsAt(index) && globals.KeyAt(index).String is { } name && !name.StartsWith('_'))
@@ -136,7 +137,7 @@ public sealed class InteractivePython
                 owner = owner.Ref switch
                 {
                     InstanceObject instance => instance.GetAttribute(part),
-                    ModuleObject module => values.GlobalsOf(module, Meter.Unlimited()).Get(part),
+                    ModuleObject module => values.GlobalsOf(module, HostMeter.Create()).Get(part),
                     _ => default,
                 };
             if (!owner.IsBound) return [];

@@ -18,13 +18,22 @@ public sealed partial class PythonProgram
     /// <summary>Undoing a step restores a snapshot, and the next step takes one.</summary>
     private const int UndoneBytesPerFuel = 8;
 
+    /// <summary>
+    /// The price of a host request in a program with tasks. Each request fills the undo log, and the first step after the log is full takes a
+    /// snapshot. A fixed price keeps a call's fuel independent of how full earlier calls have left the log.
+    /// </summary>
+    private const int RequestFuel = 24;
+
     private LocalTasks? _tasks;
 
-    /// <summary>The price of all steps that were undone. The machine must not be charged, because its state is that before the step.</summary>
+    /// <summary>The price of undoing steps, and of being able to. The machine must not be charged, because an undo would reset that.</summary>
     private long _undoFuel;
 
     /// <summary>Timers up to this time were waited for, whether or not the host's clock shows that.</summary>
     private long _waitedUntil;
+
+    /// <summary>The size of the reports of failed tasks since the latest call began.</summary>
+    private long _reportedBytes;
 
     private LocalTasks Tasks => _tasks ??= new LocalTasks();
 
@@ -215,8 +224,10 @@ public sealed partial class PythonProgram
         return await _calls.Host.Begin(start, _host.Time, cancellationToken).ConfigureAwait(false);
     }
 
+    /// <summary>Reports are not part of any step's output, so they have an output limit of their own. Those beyond it are dropped.</summary>
     private void PrintError(string text)
     {
+        if ((_reportedBytes += System.Text.Encoding.UTF8.GetByteCount(text)) > _limits.Output) return;
         _effects.Add(new VmEffect.Print(text) { IsError = true });
         Perform();
     }

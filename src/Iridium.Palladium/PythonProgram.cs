@@ -191,6 +191,7 @@ public sealed partial class PythonProgram
         {
             RollBackIfNeeded();
             long fuelBefore = FuelUsed;
+            _reportedBytes = 0;
             if (_calls.Loop.Exists) await CatchUp(fuelBefore, blocks).ConfigureAwait(false);
             BeginBudget(_limits.Fuel);
             _calls.Begin(function, arguments);
@@ -273,12 +274,13 @@ public sealed partial class PythonProgram
             // Fail immediately if the sleep is certain to exceed the time limit.
             if (left <= (_calls.Sleep ?? TimeSpan.Zero)) throw TooLate();
             if (_machine.PendingRequest is not { } request) continue;
+            if (_calls.Loop.Exists) (_undoFuel, _fuelEnd) = (_undoFuel + RequestFuel, _fuelEnd - RequestFuel);
             if (request.Kind != HostRequestKind.Function)
             {
                 _machine.Reply(ReplyTo(request));
                 continue;
             }
-            if (_calls.Host.ReadLoopRequest(request, int.MaxValue) is { } ofLoop)
+            if (_calls.Host.ReadLoopRequest(request, maxBytes: null) is { } ofLoop)
             {
                 await Serve(ofLoop, left, blocks, cancellationToken).ConfigureAwait(false);
                 continue;

@@ -24,7 +24,7 @@ public sealed class PythonScript
     /// <summary>The compiled image, or null if there are errors.</summary>
     public byte[]? Image { get; }
 
-    /// <summary>All compile errors, in source order.</summary>
+    /// <summary>The compile errors, in source order: up to 100 for each module, and 1,000 in all.</summary>
     public ImmutableArray<SourceError> Errors { get; }
 
     /// <summary>

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Tracebacks;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Values;
@@ -105,7 +106,7 @@ public static class PythonTraceback
     {
         string message = Shortened(
             ReportedMessage(messages, number) ?? (ArgumentOf(exception) is { } text ? $"{exception.Class.Name}: {Shortened(text)}" : exception.Class.Name));
-        DictObject near = hasFrames && number == 0 && values.Depth > 0 ? values.LocalsOf(values.Depth, Meter.Unlimited()) : new DictObject(Meter.Unlimited());
+        DictObject near = hasFrames && number == 0 && values.Depth > 0 ? values.LocalsOf(values.Depth, HostMeter.Create()) : new DictObject(Meter.Unlimited());
         return EscapeControls(message + NameSuggestion.For(values, exception, near));
     }
 
@@ -151,7 +152,7 @@ public static class PythonTraceback
                 return;
             }
             text.Append(margin).Append("   called by ").Append(callers[index].File).Append(':').Append(callers[index].Position.Line).Append("  ");
-            text.Append(EscapeControls(Truncate(callers[index].Code.Split('\n')[0].Trim())));
+            text.Append(EscapeControls(Truncate(callers[index].FirstLineOfCode.Trim())));
             if (next > index + 1) text.Append($"  ({next - index} times)");
             text.Append('\n');
             index = next;

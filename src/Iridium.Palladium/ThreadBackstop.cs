@@ -22,6 +22,8 @@ public sealed class ThreadBackstop : IBackstop
 
     private Sample _start;
     private long _allocatedAtStart;
+    private long _allocatedEarlier;
+    private long _allocated;
     private long _tick;
     private long _nanoseconds;
 
@@ -33,6 +35,9 @@ public sealed class ThreadBackstop : IBackstop
 
     /// <summary>Bytes that may be allocated uncharged. The default is 192 MiB.</summary>
     public long MemoryMargin { get; init; } = 192 << 20;
+
+    /// <inheritdoc/>
+    public long AllocatedBytes => _allocatedEarlier + _allocated;
 
     /// <summary>The CPU time of the calling thread. Where the system does not provide it, it stays zero and only memory is watched.</summary>
     internal static TimeSpan ThreadTime
@@ -53,7 +58,7 @@ public sealed class ThreadBackstop : IBackstop
     {
         _carried = (Math.Max(0, _overdrawn.Nanoseconds), Math.Max(0, _overdrawn.Bytes));
         _start = SampleAt(_tick = Environment.TickCount64);
-        _nanoseconds = 0;
+        (_nanoseconds, _allocatedEarlier, _allocated) = (0, AllocatedBytes, 0);
         _allocatedAtStart = GC.GetAllocatedBytesForCurrentThread();
     }
 
@@ -67,20 +72,20 @@ public sealed class ThreadBackstop : IBackstop
             // Pauses that other threads caused are subtracted too, which errs on the side of the program.
             _nanoseconds = Math.Max(0, (long)(now.Cpu - _start.Cpu - (now.Paused - _start.Paused)).TotalNanoseconds);
         }
-        long allocated = GC.GetAllocatedBytesForCurrentThread() - _allocatedAtStart;
+        _allocated = GC.GetAllocatedBytesForCurrentThread() - _allocatedAtStart;
         _overdrawn = (
             _carried.Nanoseconds + _nanoseconds - fuel * NanosecondsPerFuel,
-            _carried.Bytes + allocated - fuel * BytesPerFuel - bytes * BytesPerChargedByte);
-        if (_overdrawn.Nanoseconds > TimeMargin.Ticks * TimeSpan.NanosecondsPerTick || _overdrawn.Bytes > MemoryMargin) Trip(fuel, bytes, allocated);
+            _carried.Bytes + _allocated - fuel * BytesPerFuel - bytes * BytesPerChargedByte);
+        if (_overdrawn.Nanoseconds > TimeMargin.Ticks * TimeSpan.NanosecondsPerTick || _overdrawn.Bytes > MemoryMargin) Trip(fuel, bytes);
     }
 
-    private void Trip(long fuel, long bytes, long allocated)
+    private void Trip(long fuel, long bytes)
     {
         string what = _overdrawn.Bytes > MemoryMargin ? "memory" : "CPU time";
         _overdrawn = default;
         throw new HostFailureException(
             $"The program took far more {what} than it was charged for: its last slice took {_nanoseconds / 1_000_000} ms and allocated "
-            + $"{allocated} bytes for {fuel} fuel and {bytes} charged bytes. This is a bug in Iridium's metering; please report it.");
+            + $"{_allocated} bytes for {fuel} fuel and {bytes} charged bytes. This is a bug in Iridium's metering; please report it.");
     }
 
     private static Sample SampleAt(long tick) =>

@@ -13,8 +13,9 @@ public sealed class DependencyTests
     /// <summary>What each package may reference, directly or not.</summary>
     private static readonly Dictionary<string, string[]> Packages = new()
     {
-        ["Iridium.Vm"] = [],
-        ["Iridium.Palladium"] = ["Iridium.Vm"],
+        ["Iridium.Analyzers"] = [],
+        ["Iridium.Vm"] = ["Iridium.Analyzers"],
+        ["Iridium.Palladium"] = ["Iridium.Vm", "Iridium.Analyzers"],
         ["Iridium.AI"] = ["Iridium.Palladium", "Iridium.Vm"],
         ["Iridium.Actors"] = ["Iridium.Palladium", "Iridium.Vm"],
         ["Iridium.AspNetCore"] = ["Iridium.Actors", "Iridium.Palladium", "Iridium.Vm"],

@@ -9,6 +9,9 @@ namespace Iridium.Palladium.Code;
 /// <summary>Evaluates constant expressions at compile time.</summary>
 internal static class Constants
 {
+    /// <summary>Deeper tuples are built at run time. The loader limits their depth, and one that is not constant is tried at each level.</summary>
+    private const int MaxTupleDepth = 10;
+
     public static Value Of(object? value) => value switch
     {
         null => Value.None,
@@ -24,7 +27,7 @@ internal static class Constants
     };
 
     /// <summary>Evaluates a literal, a signed number, short arithmetic on integers, or a tuple of those.</summary>
-    public static bool TryEvaluate(Expression expression, out Value value)
+    public static bool TryEvaluate(Expression expression, out Value value, int depth = 0)
     {
         value = default;
         switch (expression)
@@ -37,7 +40,7 @@ internal static class Constants
             case Expression.Binary or Expression.Unary when Fold(expression, depth: 0) is { } number:
                 value = Value.Of(number);
                 return true;
-            case Expression.Tuple tuple when TryEvaluate(tuple.Items, out Value[]? items):
+            case Expression.Tuple tuple when depth < MaxTupleDepth && TryEvaluate(tuple.Items, depth + 1, out Value[]? items):
                 value = new TupleObject(items);
                 return true;
             default:
@@ -53,13 +56,13 @@ internal static class Constants
         return known && number == value.Bits;
     }
 
-    private static bool TryEvaluate(ImmutableArray<Expression> items, [NotNullWhen(true)] out Value[]? values)
+    private static bool TryEvaluate(ImmutableArray<Expression> items, int depth, [NotNullWhen(true)] out Value[]? values)
     {
         values = null;
         var found = new Value[items.Length];
         for (int i = 0; i < found.Length; i++)
         {
-            if (!TryEvaluate(items[i], out found[i])) return false;
+            if (!TryEvaluate(items[i], out found[i], depth)) return false;
         }
         values = found;
         return true;

@@ -93,9 +93,11 @@ internal sealed partial class FunctionCompiler
     /// <param name="writeElement">Emits the body of the innermost loop.</param>
     private void WriteClause(Expression.Comprehension comprehension, int number, int iterator, Action writeElement)
     {
+        if (_isOutOfRegisters) return;
         ComprehensionClause clause = comprehension.Clauses[number];
         int top = _top;
         CodeLabel end = _code.NewLabel();
+        EnterLoop();
         CodeLabel next = BeginLoop(clause.Target);
         WriteNext(clause.Target, clause.Iterable.Span, clause.IsAsync, iterator, end);
         foreach (Expression condition in clause.Conditions) Branch(condition, next, when: false);
@@ -106,6 +108,7 @@ internal sealed partial class FunctionCompiler
             WriteClause(comprehension, number + 1, inner, writeElement);
         }
         else writeElement();
+        _loops--;
         Jump(next);
         _code.Mark(end);
         _top = top;

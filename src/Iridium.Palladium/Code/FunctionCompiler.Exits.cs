@@ -34,6 +34,8 @@ internal sealed partial class FunctionCompiler
     private void Suspend(ControlBlock block)
     {
         if (block.GuardedFrom is not { } first) return;
+        // Each early exit splits the ranges of all blocks that it leaves.
+        _module.Errors.Source.Spend(2);
         block.Guarded.Add((first, _code.MarkNew()));
         block.GuardedFrom = null;
     }
@@ -252,7 +254,7 @@ internal sealed partial class FunctionCompiler
     /// <summary>Emits one item of a <c>with</c>, with the later items nested inside.</summary>
     private void WriteWith(Statement.With with, int number)
     {
-        if (number == with.Items.Length)
+        if (number == with.Items.Length || _isOutOfRegisters)
         {
             Write(with.Body);
             return;

@@ -26,6 +26,8 @@ internal sealed partial class FunctionCompiler
     /// <summary>Evaluates an expression into a register and frees its temporaries.</summary>
     private void Evaluate(Expression expression, int target)
     {
+        if (_isOutOfRegisters) return;
+        _module.Errors.Source.CheckStack();
         int top = _top;
         switch (expression)
         {

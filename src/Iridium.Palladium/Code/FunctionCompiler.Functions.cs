@@ -127,6 +127,8 @@ internal sealed partial class FunctionCompiler
 
     private void Finish(FrameCode frame)
     {
+        // The first call analyzes liveness, with a pass over the whole function for each level of loops.
+        _module.Errors.Source.Spend((long)_code.Length * _maxLoops / 32);
         FunctionKind kind = _frame.Kind switch
         {
             ScopeKind.Class => FunctionKind.ClassBody,

@@ -8,6 +8,9 @@ namespace Iridium.Palladium.Code;
 /// <summary><c>if</c> and loops.</summary>
 internal sealed partial class FunctionCompiler
 {
+    /// <summary>The number of loops around the current instruction, and the most that there have been.</summary>
+    private int _loops, _maxLoops;
+
     private void Write(Statement.If branches)
     {
         CodeLabel end = _code.NewLabel();
@@ -40,7 +43,9 @@ internal sealed partial class FunctionCompiler
         if (loop.Test is not Expression.Constant { Value: true }) Jump(test);
         CodeLabel body = _code.MarkNew();
         Open(new ControlBlock.Loop { Next = test, End = end }, guard: false);
+        EnterLoop();
         Write(loop.Body);
+        _loops--;
         Close();
         _code.Mark(test);
         _bound = before;
@@ -60,7 +65,9 @@ internal sealed partial class FunctionCompiler
         CodeLabel next = BeginLoop(loop.Target);
         WriteNext(loop.Target, loop.Iterable.Span, loop.IsAsync, iterator, exhausted);
         Open(new ControlBlock.Loop { Next = next, End = end, Iterator = loop.IsAsync ? null : iterator }, guard: false);
+        EnterLoop();
         Write(loop.Body);
+        _loops--;
         Close();
         Jump(next);
         _code.Mark(exhausted);
@@ -128,4 +135,6 @@ internal sealed partial class FunctionCompiler
         _code.Mark(found);
         Assign(target, item);
     }
+
+    private void EnterLoop() => _maxLoops = Math.Max(_maxLoops, ++_loops);
 }

@@ -43,6 +43,7 @@ internal sealed partial class FunctionCompiler
     /// </summary>
     private void Match(Pattern pattern, int value, CodeLabel fails, List<(string Name, int Register)> captured)
     {
+        if (_isOutOfRegisters) return;
         At(pattern.Span);
         switch (pattern)
         {

@@ -22,6 +22,7 @@ internal sealed partial class FunctionCompiler
 
     private void Write(Statement statement)
     {
+        _isOutOfRegisters = false;
         At(statement.Span);
         switch (statement)
         {
@@ -373,7 +374,11 @@ internal sealed partial class FunctionCompiler
         if (import.Names.IsEmpty && !LibrarySources.Has(source) && source != ShapedModule.Prelude)
         {
             // The names in a user module are known only after it has run.
-            foreach (string name in _module.StarNames(source)) Image.Global(_module.GlobalsNumber, name);
+            foreach (string name in _module.StarNames(source))
+            {
+                _module.Errors.Source.Spend(2 + name.Length / 16);
+                Image.Global(_module.GlobalsNumber, name);
+            }
             Emit(Opcode.Prelude, value, d: StringConstant("import_all"));
             Move(Temporary(), module);
             LoadConstant(_module.Module.Name, Temporary());

@@ -33,6 +33,12 @@ internal sealed partial class FunctionCompiler
     private int _maxRegisters;
     private Span _position;
 
+    /// <summary>
+    /// Whether the current statement has run out of registers. The rest of it is skipped: only the registers limit how deeply the items of
+    /// a <c>with</c> and the clauses of comprehensions nest, and how many names a pattern binds.
+    /// </summary>
+    private bool _isOutOfRegisters;
+
     private FunctionCompiler(ModuleContext module, FunctionBuilder code, Scope frame)
     {
         _module = module;
@@ -56,6 +62,7 @@ internal sealed partial class FunctionCompiler
             // This code will never run. Code generation only has to be able to continue.
             _module.Errors.Add(_position, _firstTemporary >= MaxRegisters / 2
                 ? ErrorMessages.TooManyVariables(_frame.Name) : ErrorMessages.TooComplex);
+            _isOutOfRegisters = true;
             return 0;
         }
         _maxRegisters = Math.Max(_maxRegisters, _top);

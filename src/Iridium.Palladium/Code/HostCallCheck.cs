@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Names;
 using Iridium.Palladium.Syntax;
-using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Code;
 
@@ -11,6 +10,11 @@ namespace Iridium.Palladium.Code;
 /// <param name="find">Looks up a module by name.</param>
 internal sealed class HostCallCheck(SourceModule module, Func<string, SourceModule?> find)
 {
+    /// <summary>Star imports can form a cycle.</summary>
+    private const int MaxStarImports = 16;
+
+    private readonly Dictionary<string, string?> _fullNames = [];
+
     public void Check(FoundCall found)
     {
         if (FunctionOf(found) is { } function && ErrorOf(function, found.Call.Arguments) is { } error)
@@ -24,7 +28,8 @@ internal sealed class HostCallCheck(SourceModule module, Func<string, SourceModu
         Expression callee = found.Call.Function;
         for (; callee is Expression.Attribute attribute; callee = attribute.Value) path.Push(attribute.Id);
         if (callee is not Expression.Name name || found.Scope.Find(name.Id) is not null) return null;
-        return FullNameOf(module, name.Id) is { } start ? Find(string.Join('.', path.Prepend(start))) : null;
+        if (!_fullNames.TryGetValue(name.Id, out string? start)) _fullNames[name.Id] = start = FullNameOf(module, name.Id, MaxStarImports);
+        return start is null ? null : Find(string.Join('.', path.Prepend(start)));
     }
 
     private Statement.Function? Find(string fullName)
@@ -36,33 +41,32 @@ internal sealed class HostCallCheck(SourceModule module, Func<string, SourceModu
     }
 
     /// <summary>Returns the qualified name of a name that exactly one import binds; otherwise null.</summary>
-    private string? FullNameOf(SourceModule inModule, string name)
+    private string? FullNameOf(SourceModule inModule, string name, int starImports)
     {
         TopLevelStatement[] binding = [.. inModule.Names.Binding[name].Take(2)];
         if (binding.Length == 0)
         {
             // The name might come from a star import.
-            string? all = inModule.Names.Imports.Select(import => import.Statement).OfType<Statement.ImportFrom>()
-                .Where(import => import.Names.IsEmpty).Select(inModule.Resolve).FirstOrDefault(other => other is not null);
-            return all is not null && find(all) is { } from && from != inModule ? FullNameOf(from, name) : null;
+            return starImports > 0 && inModule.StarSources is [var all, ..] && find(all) is { } from && from != inModule
+                ? FullNameOf(from, name, starImports - 1) : null;
         }
-        if (binding is not [{ Statement: var import }]) return null;
-        return import switch
+        if (binding is not [var import]) return null;
+        return import.Statement switch
         {
-            Statement.Import modules => modules.Modules.FirstOrDefault(one => (one.Alias ?? one.Module.Split('.')[0]) == name) switch
+            Statement.Import => import.ImportedModules[name].FirstOrDefault() switch
             {
                 { Alias: not null } one => one.Module,
                 { } one => one.Module.Split('.')[0],
                 null => null,
             },
             Statement.ImportFrom from when inModule.Resolve(from) is { } package =>
-                from.Names.FirstOrDefault(one => (one.Alias ?? one.Name) == name) is { } one ? $"{package}.{one.Name}" : null,
+                import.ImportedNames[name].FirstOrDefault() is { } one ? $"{package}.{one.Name}" : null,
             _ => null,
         };
     }
 
     /// <summary>Returns the message that Python would raise at run time, or null.</summary>
-    private static string? ErrorOf(Statement.Function function, ImmutableArray<Argument> arguments)
+    private string? ErrorOf(Statement.Function function, ImmutableArray<Argument> arguments)
     {
         if (arguments.Any(argument => argument.Kind is ArgumentKind.Star or ArgumentKind.DoubleStar)) return null;
         ImmutableArray<Parameter> parameters = function.Signature.Parameters;
@@ -75,7 +79,7 @@ internal sealed class HostCallCheck(SourceModule module, Func<string, SourceModu
             int index = Array.FindIndex(named, parameter => parameter.Name == argument.Name);
             if (index >= 0 && index < positional) return $"{function.Name}() got multiple values for argument '{argument.Name}'";
             if (index >= 0) continue;
-            string? near = Suggestion.For(argument.Name!, named.Select(parameter => parameter.Name));
+            string? near = module.Errors.Source.Suggest(argument.Name!, named.Select(parameter => parameter.Name));
             return $"{function.Name}() got an unexpected keyword argument '{argument.Name}'" + (near is null ? "" : $". Did you mean '{near}'?");
         }
         string[] missing =

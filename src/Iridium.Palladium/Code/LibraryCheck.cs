@@ -3,7 +3,6 @@ using Iridium.Palladium.Library;
 using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Palladium.Names;
 using Iridium.Palladium.Syntax;
-using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Code;
 
@@ -30,6 +29,7 @@ internal sealed class LibraryCheck
     private readonly HashSet<string> _missingModules = [];
     private readonly HashSet<int> _reported = [];
     private readonly Dictionary<string, string?> _modulesOfNames = [];
+    private readonly Dictionary<Scope, bool> _called = [];
 
     /// <summary>For each import, the number of missing modules and names before it.</summary>
     private readonly List<int> _missingBefore = [];
@@ -204,13 +204,13 @@ internal sealed class LibraryCheck
             return MissingModules.HintForMemberOf(module, member)
                 ?? (UnsupportedApis.Has(module, member) ? ErrorMessages.OnlyInPython : Misspelling(module, member));
         string[] known = [.. host.Tree.Body.OfType<Statement.Function>().Select(function => function.Name)];
-        return Suggestion.For(member, known) is { } near ? $"did you mean '{near}'?" : $"the host has {string.Join(", ", known)}";
+        return _module.Errors.Source.Suggest(member, known) is { } near ? $"did you mean '{near}'?" : $"the host has {string.Join(", ", known)}";
     }
 
     private string? Misspelling(string module, string member)
     {
         IEnumerable<string> known = _find(module)?.PublicNames() ?? StandardLibrary.Instance.Modules[module].Keys;
-        return _findings.Count < MaxSuggestions && Suggestion.For(member, known) is { } near ? $"did you mean '{near}'?" : null;
+        return _findings.Count < MaxSuggestions && _module.Errors.Source.Suggest(member, known) is { } near ? $"did you mean '{near}'?" : null;
     }
 
     /// <summary>Returns the module that a name always refers to, or null.</summary>
@@ -221,11 +221,8 @@ internal sealed class LibraryCheck
         var meanings = new HashSet<string?>();
         foreach (TopLevelStatement binding in _module.Names.Binding[name])
         {
-            if (binding.Statement is not Statement.Import import) meanings.Add(null);
-            else meanings.UnionWith(
-                from module in import.Modules
-                where (module.Alias ?? module.Module.Split('.')[0]) == name
-                select module.Alias is null ? name : module.Module);
+            if (binding.Statement is not Statement.Import) meanings.Add(null);
+            else meanings.UnionWith(binding.ImportedModules[name].Select(module => module.Alias is null ? name : module.Module));
         }
         return _modulesOfNames[name] = meanings.Count == 1 ? meanings.First() : null;
     }
@@ -271,13 +268,12 @@ internal sealed class LibraryCheck
     /// <summary>Whether a scope's code can run, because its enclosing functions are referenced somewhere.</summary>
     private bool IsCalled(Scope? scope)
     {
-        for (; scope is not null && !_hasTests; scope = scope.Parent)
-        {
-            bool implicitly = scope.Kind != ScopeKind.Function || scope.Name[0] == '<' || scope.Name.StartsWith("__");
-            bool byOthers = scope.Parent is { Kind: ScopeKind.Class } owner && _read.Contains(owner.Name)
-                && _own.UsedMembers.Contains(scope.Name);
-            if (!implicitly && !byOthers && !_read.Contains(scope.Name) && !_module.Names.Members.Contains(scope.Name)) return false;
-        }
-        return true;
+        if (scope is null || _hasTests) return true;
+        if (_called.TryGetValue(scope, out bool known)) return known;
+        bool implicitly = scope.Kind != ScopeKind.Function || scope.Name is ['<', ..] or ['_', '_', ..];
+        bool byOthers = scope.Parent is { Kind: ScopeKind.Class } owner && _read.Contains(owner.Name)
+            && _own.UsedMembers.Contains(scope.Name);
+        return _called[scope] = (implicitly || byOthers || _read.Contains(scope.Name) || _module.Names.Members.Contains(scope.Name))
+            && IsCalled(scope.Parent);
     }
 }

@@ -15,6 +15,7 @@ internal static class LibrarySources
 
     private static readonly Assembly Assembly = typeof(LibrarySources).Assembly;
     private static readonly string[] Resources = Assembly.GetManifestResourceNames();
+    private static readonly HashSet<string> ModulesAndPackages = [.. Resources, .. Resources.SelectMany(ReachableCode.PackagesAround)];
     private static readonly ConcurrentDictionary<string, SourceModule?> Known = new();
 
     public static IEnumerable<SourceModule> Prelude =>
@@ -28,8 +29,7 @@ internal static class LibrarySources
     public static SourceModule? Find(string name)
     {
         string resource = ModuleFolder + name;
-        bool mayExist = Array.Exists(Resources, one => one.StartsWith(resource, StringComparison.Ordinal));
-        return mayExist ? Known.GetOrAdd(resource, Read) : null;
+        return ModulesAndPackages.Contains(resource) ? Known.GetOrAdd(resource, Read) : null;
     }
 
     /// <summary>Whether the library has a Python or native module with this name.</summary>

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Library;
 using Iridium.Palladium.Names;
-using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Code;
 
@@ -34,9 +33,7 @@ internal static class NameCheck
             if (bound.Contains(read.Name) || ModuleAttributes.Contains(read.Name) || StandardLibrary.Instance.BuiltIns.ContainsKey(read.Name)) continue;
             // Portable libraries name WindowsError in code that runs only on Windows.
             if (read.Name == "WindowsError" || names.Guards.IsUnreachable(read.Span) || read.Scope.Find(read.Name) is not null || IsClassMember(read)) continue;
-            found.Add(SourceErrorKind.NameError, read.Span, $"name '{read.Name}' is not defined", HintFor(read, bound));
-            // A hint compares the name with up to 750 others.
-            module.Errors.Source.Spend(Math.Min(750, bound.Count + read.Scope.Frame.Variables.Count + 150) * (long)read.Name.Length / 16);
+            found.Add(SourceErrorKind.NameError, read.Span, $"name '{read.Name}' is not defined", HintFor(read, bound, module.Errors.Source));
         }
         return [.. found.Sorted()];
     }
@@ -51,12 +48,12 @@ internal static class NameCheck
         return false;
     }
 
-    private static string? HintFor(NameRead read, HashSet<string> bound)
+    private static string? HintFor(NameRead read, HashSet<string> bound, SourceText source)
     {
         if (LibrarySources.Find(read.Name) is not null || StandardLibrary.Instance.Modules.ContainsKey(read.Name))
             return $"write `import {read.Name}` at the top";
         IEnumerable<string> near = bound.Concat(read.Scope.Frame.Variables.Keys)
             .Concat(StandardLibrary.Instance.BuiltIns.Keys.Where(name => !name.StartsWith('_')));
-        return Suggestion.For(read.Name, near) is { } meant ? $"did you mean {meant}?" : null;
+        return source.Suggest(read.Name, near) is { } meant ? $"did you mean {meant}?" : null;
     }
 }

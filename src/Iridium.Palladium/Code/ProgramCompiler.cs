@@ -14,6 +14,9 @@ internal sealed class ProgramCompiler
 {
     public const string MainModule = "__main__";
 
+    /// <summary>The most errors, and the most warnings, of all modules together. Hosts format and store each of them.</summary>
+    private const int MaxErrors = 1000;
+
     private static readonly Lazy<ImageBuilder> Prelude = new(MakePrelude);
     private static bool _isWarmingUp;
 
@@ -118,10 +121,10 @@ internal sealed class ProgramCompiler
     private ImmutableArray<SourceError> Warnings() =>
         [.. _found.Where(module => !module.IsLibrary).SelectMany(module => NameCheck.Run(module.AsWritten)
             .Concat(NoEffectCheck.Run(module.AsWritten)).Concat(_findings.GetValueOrDefault(module)?.Warnings.Sorted() ?? [])
-            .OrderBy(warning => warning.Line))];
+            .OrderBy(warning => warning.Line)).Take(MaxErrors)];
 
     private ImmutableArray<SourceError> Errors() =>
-        [.. _found.Where(module => !module.IsLibrary).SelectMany(module => module.Errors.Sorted())];
+        [.. _found.Where(module => !module.IsLibrary).SelectMany(module => module.Errors.Sorted()).Take(MaxErrors)];
 
     private SourceModule? Find(string name)
     {
@@ -201,10 +204,13 @@ internal sealed class ProgramCompiler
     }
 
     /// <summary>Whether a name in a package refers only to a submodule.</summary>
-    private bool IsSubmodule(string package, string name) =>
-        _modules.GetValueOrDefault($"{package}.{name}") is not null &&
-        _modules.GetValueOrDefault(package) is { } around &&
-        around.Names.Binding[name].All(statement => statement.Imports.Count > 0);
+    private bool IsSubmodule(string package, string name)
+    {
+        if (_modules.GetValueOrDefault($"{package}.{name}") is null || _modules.GetValueOrDefault(package) is not { } around) return false;
+        IEnumerable<TopLevelStatement> binding = around.Names.Binding[name];
+        around.Errors.Source.Spend(binding.Count() / 64);
+        return binding.All(statement => statement.Imports.Count > 0);
+    }
 
     private ImmutableArray<string> StarNames(string module)
     {

@@ -11,9 +11,14 @@ namespace Iridium.Palladium.Code;
 /// <param name="find">Looks up a module by name, and returns null if it has no source.</param>
 internal sealed class ReachableCode(Func<string, SourceModule?> find)
 {
+    /// <summary>A program's modules that are imported at a greater depth wait, so that a chain of imports cannot exhaust the stack.</summary>
+    private const int MaxDepth = 50;
+
     private static readonly IReadOnlySet<string> Nothing = new HashSet<string>();
 
     private readonly Dictionary<SourceModule, Reached> _reached = [];
+    private readonly Queue<SourceModule> _waiting = new();
+    private int _depth;
 
     /// <summary>The library modules, by the names that user modules import them as.</summary>
     private readonly HashSet<(SourceModule Importer, string Name, SourceModule Imported)> _named = [];
@@ -25,6 +30,8 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
         public HashSet<TopLevelStatement> Statements { get; } = [];
 
         public bool IsFullyReachable { get; set; }
+
+        public bool HasUnnamedStatements { get; set; }
     }
 
     /// <summary>Includes a whole module and everything that it imports.</summary>
@@ -33,7 +40,16 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
         Reached reached = Of(module);
         if (reached.IsFullyReachable) return;
         reached.IsFullyReachable = true;
+        if (_depth >= MaxDepth && !module.IsLibrary) _waiting.Enqueue(module);
+        else FollowAll(module);
+        while (_depth == 0 && _waiting.TryDequeue(out SourceModule? next)) FollowAll(next);
+    }
+
+    private void FollowAll(SourceModule module)
+    {
+        _depth++;
         foreach (TopLevelStatement statement in module.Names.TopLevel) Follow(module, statement, _ => true);
+        _depth--;
     }
 
     /// <summary>
@@ -57,7 +73,8 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
             void AddOf(string name, IReadOnlySet<string>? members)
             {
                 var passed = named[name].Where(one => one.Importer != user).Select(one => one.Imported);
-                foreach (SourceModule found in passed.Distinct()) Add(found, members);
+                user.Errors.Source.Spend(named[name].Count() / 16);
+                foreach (SourceModule found in passed.Distinct()) Add(user, found, members);
             }
         }
     }
@@ -78,6 +95,7 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
                 foreach (string name in names.Guesses.Union(main.Names.ImportsByName.Guesses)) AddByName(user, name);
                 foreach (SourceModule importer in new[] { user, main })
                 {
+                    importer.Errors.Source.Spend(importer.Names.Imports.Count / 16);
                     foreach (Statement.Import import in importer.Names.Imports.Select(found => found.Statement).OfType<Statement.Import>())
                         foreach (ImportedModule imported in import.Modules) AddByName(importer, imported.Module);
                 }
@@ -152,10 +170,11 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
         {
             // Always include statements that change nothing named, such as printing a message.
             Reached reached = Of(module);
-            foreach (TopLevelStatement statement in module.Names.TopLevel)
+            foreach (TopLevelStatement statement in reached.HasUnnamedStatements ? [] : module.Names.TopLevel)
             {
                 if (statement is { Binds.Count: 0, Changes.Count: 0 }) Include(module, reached, statement);
             }
+            reached.HasUnnamedStatements = true;
             foreach (string member in members) Add(module, member);
         }
     }
@@ -163,12 +182,13 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
     private void Add(SourceModule module, string name)
     {
         Reached reached = Of(module);
+        // A program can ask for any number of names that the module does not have, so they are not recorded.
+        if (!module.Names.Affecting.Contains(name)) name = "__getattr__";
         if (reached.IsFullyReachable || !reached.Names.Add(name)) return;
         // The module might create the name on first access.
         if (!module.Names.Binding.Contains(name)) Add(module, "__getattr__");
-        foreach (TopLevelStatement statement in module.Names.TopLevel)
+        foreach (TopLevelStatement statement in module.Names.Affecting[name])
         {
-            if (!statement.Binds.Contains(name) && !statement.Changes.Contains(name)) continue;
             if (statement.Statement is Statement.Import or Statement.ImportFrom)
             {
                 reached.Statements.Add(statement);
@@ -248,7 +268,14 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
         if (imported.IsLibrary
             && importer is { IsLibrary: false, Name: not ProgramCompiler.MainModule } or { Name: ShapedModule.Prelude })
             _named.Add((importer, name, imported));
-        Add(imported, importer.Names.MembersOf(name));
+        Add(importer, imported, importer.Names.MembersOf(name));
+    }
+
+    /// <summary>Includes the members that a module uses through one import. It can repeat that import any number of times.</summary>
+    private void Add(SourceModule user, SourceModule module, IReadOnlySet<string>? members)
+    {
+        if (module.IsLibrary && members is not null) user.Errors.Source.Spend(members.Sum(member => 32L + member.Length) / 512);
+        Add(module, members);
     }
 
     public static IEnumerable<string> PackagesAround(string module)

@@ -15,6 +15,7 @@ internal sealed class SourceModule
     private const string ZoneFileModule = "_zone_files";
 
     private readonly Dictionary<string, string[]> _parts = [];
+    private ImmutableArray<string> _publicNames;
 
     private SourceModule(string name, Module tree, NameTable names, ErrorList errors)
     {
@@ -42,6 +43,13 @@ internal sealed class SourceModule
 
     /// <summary>Whether the host implements the module's functions.</summary>
     public bool IsHostProvided { get; init; }
+
+    /// <summary>The modules from which this one imports all names.</summary>
+    public string[] StarSources => field ??=
+    [
+        .. Names.Imports.Select(import => import.Statement).OfType<Statement.ImportFrom>()
+            .Where(import => import.Names.IsEmpty).Select(Resolve).OfType<string>(),
+    ];
 
     public static SourceModule Read(
         string name, SourceText source, bool isPackage = false, bool isOfLibrary = false, ProgramShape? shape = null, bool sharesGlobals = false)
@@ -141,7 +149,9 @@ internal sealed class SourceModule
     /// Returns the names that <c>import *</c> imports: those in <c>__all__</c>, or else all without a leading
     /// underscore.
     /// </summary>
-    public ImmutableArray<string> PublicNames()
+    public ImmutableArray<string> PublicNames() => _publicNames.IsDefault ? _publicNames = FindPublicNames() : _publicNames;
+
+    private ImmutableArray<string> FindPublicNames()
     {
         foreach (Statement.Assignment assignment in Tree.Body.OfType<Statement.Assignment>())
         {

@@ -29,8 +29,8 @@ internal readonly record struct SourcePoint(ModuleCode Module, string Function, 
     /// <summary>Returns the class of the exception that the machine has raised since the previous call of this method; null if there is none.</summary>
     public static string? TakeRaised(ValueMachine machine)
     {
-        (ClassObject? raised, machine.LastRaised) = (machine.LastRaised, null);
-        return raised?.Name;
+        (string? raised, machine.LastRaised) = (machine.LastRaised, null);
+        return raised;
     }
 
     public static SourcePoint? At(ValueMachine machine, int depth)

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Tracebacks;
 using Iridium.Vm.Values;
 
@@ -60,7 +61,7 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
     private Value Find(string[] steps, out long cost)
     {
         cost = steps.Length;
-        Value value = depth == 0 ? GlobalOf(machine.MainModuleNumber, steps[0]) : machine.LocalsOf(depth, Meter.Unlimited()).Get(steps[0]);
+        Value value = depth == 0 ? GlobalOf(machine.MainModuleNumber, steps[0]) : machine.LocalsOf(depth, HostMeter.Create()).Get(steps[0]);
         foreach (string step in steps.AsSpan(1)) value = ChildOf(value, step, ref cost);
         return value;
     }
@@ -90,7 +91,7 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
 
     private IEnumerable<Child> Roots()
     {
-        IEnumerable<(string Name, Value Value)> variables = depth == 0 ? DataOf(machine.MainModuleNumber) : Named(machine.LocalsOf(depth, Meter.Unlimited()));
+        IEnumerable<(string Name, Value Value)> variables = depth == 0 ? DataOf(machine.MainModuleNumber) : Named(machine.LocalsOf(depth, HostMeter.Create()));
         return variables.Select(Child (one) => () => (one.Name, one.Name, one.Value));
     }
 

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Iridium.Palladium.Errors;
 
 /// <summary>
@@ -9,7 +11,10 @@ internal sealed class CompileBudget(CancellationToken cancellationToken)
     public const int MaxCharacters = 1_000_000;
     public const int MaxModules = 1000;
 
-    /// <summary>A step is a token, a visit of a node, or an instruction. Ordinary code has about one for each character.</summary>
+    /// <summary>
+    /// A step is a token, a visit of a node, an instruction, or other work of up to about a microsecond and 100 bytes. Ordinary code has
+    /// about one for each character.
+    /// </summary>
     private const long MaxSteps = 800_000;
 
     private const int CheckInterval = 1024;
@@ -36,6 +41,8 @@ internal sealed class CompileBudget(CancellationToken cancellationToken)
     /// <exception cref="ProgramTooLargeException">A limit is exceeded.</exception>
     public void Spend(SourceText source, long steps)
     {
+        // The limits on nesting suit the usual stacks of a megabyte or more. The size of a frame depends on the JIT.
+        if (!RuntimeHelpers.TryEnsureSufficientExecutionStack()) throw new ProgramTooLargeException(source.Name, "it is too deeply nested");
         if ((_steps += steps) < _nextCheck) return;
         _nextCheck = _steps + CheckInterval;
         cancellationToken.ThrowIfCancellationRequested();

@@ -1,11 +1,12 @@
 using System.Collections.Concurrent;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Errors;
 
 /// <summary>A source file's name, text and line offsets. All line endings are normalized to <c>\n</c>.</summary>
 internal sealed class SourceText
 {
-    private const int LongLine = 1000;
+    private const int LongLine = 100;
 
     private readonly int[] _lineStarts;
 
@@ -33,6 +34,9 @@ internal sealed class SourceText
     /// <inheritdoc cref="CompileBudget.Spend"/>
     public void Spend(long steps = 1) => Budget?.Spend(this, steps);
 
+    /// <summary>For recursion that spends no steps on its way down.</summary>
+    public void CheckStack() => Spend(0);
+
     /// <summary>Returns the 1-based line of a position.</summary>
     public int LineOf(int position)
     {
@@ -56,5 +60,13 @@ internal sealed class SourceText
         return end - start < LongLine ? Text[start..end] : _longLines.GetOrAdd(line, Slice, (Text, start, end));
 
         static string Slice(int line, (string Text, int Start, int End) of) => of.Text[of.Start..of.End];
+    }
+
+    /// <summary>Returns the known name that is closest to a misspelled one, or null, and spends the steps of the search.</summary>
+    public string? Suggest(string name, IEnumerable<string> known)
+    {
+        string[] candidates = [.. known.Take(Suggestion.MaxCandidates)];
+        Spend((candidates.Length + Suggestion.WorkFor(name, candidates.Length)) / 16);
+        return Suggestion.For(name, candidates);
     }
 }

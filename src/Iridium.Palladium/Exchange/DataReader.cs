@@ -88,7 +88,7 @@ internal sealed class DataReader : IFieldVisitor
             case DataTag.Integer: return _from.Signed();
             case DataTag.BigInteger: return Value.Of(new BigInteger(_meter.Copy(_from.Bytes())));
             case DataTag.Float: return _from.Float();
-            case DataTag.Complex: return new ComplexObject(new Complex(_from.Float(), _from.Float()));
+            case DataTag.Complex: return _meter.TakeObject(new ComplexObject(new Complex(_from.Float(), _from.Float())));
             case DataTag.String:
                 string text = _from.Text();
                 _meter.Take(32 + 2L * text.Length);
@@ -113,15 +113,17 @@ internal sealed class DataReader : IFieldVisitor
                 ClassObject? type = FindClass(_from.Text());
                 string name = _from.Text();
                 Value value = Read();
-                return type?.Attributes?.Get(name) is { IsBound: true } member ? member : value;
+                // The sender chooses the name, and must not get at the other attributes of the class.
+                return type?.Attributes?.Get(name) is { IsBound: true } member && Classes.Of(member) == type ? member : value;
             default: throw _from.Invalid($"a value of unknown kind {(byte)tag}");
         }
     }
 
     private TupleObject ReadTuple()
     {
-        var items = new Value[_from.Count()];
-        _meter.Take(TupleObject.BytesFor(items.Length));
+        int count = _from.Count();
+        _meter.Take(TupleObject.BytesFor(count));
+        var items = new Value[count];
         foreach (ref Value item in items.AsSpan()) item = Read();
         return new TupleObject(items);
     }
@@ -146,8 +148,10 @@ internal sealed class DataReader : IFieldVisitor
     {
         string name = _from.Text();
         LibraryObject item = DataTypes.Find(name)?.Create!() ?? throw _from.Invalid($"a {name}, which this library does not have");
-        _meter.Take(item.Bytes);
+        long emptyBytes = item.Bytes;
+        _meter.Take(emptyBytes);
         item.VisitFields(this);
+        if (item.Bytes > emptyBytes) _meter.Take(item.Bytes - emptyBytes);
         return item;
     }
 
@@ -156,6 +160,7 @@ internal sealed class DataReader : IFieldVisitor
         string name = _from.Text();
         ClassObject? type = FindClass(name);
         int count = _from.Count();
+        _meter.Loop(type?.Mro.Length ?? 0);
         // The sender chooses the name, which here may stand for a type whose objects have another representation, such as list.
         if (type is not { IsBuiltIn: false } || type.Layout != Classes.Object)
         {
@@ -163,7 +168,7 @@ internal sealed class DataReader : IFieldVisitor
             for (; count > 0; count--) record.Set(_meter, ReadName(), Read());
             return name == "UUID" && UuidText(record.Get("int")) is { } text ? text : record;
         }
-        _meter.Take(64);
+        _meter.Take(InstanceObject.BytesFor(type));
         var instance = new InstanceObject(type);
         for (; count > 0; count--)
         {
@@ -211,7 +216,7 @@ internal sealed class DataReader : IFieldVisitor
     public void Visit([NotNullIfNotNull(nameof(field))] ref Value[]? field)
     {
         int count = _from.Count() - 1;
-        field = count < 0 ? null : new Value[count];
+        field = count < 0 ? null : _meter.Scratch<Value>(count);
         foreach (ref Value item in field.AsSpan()) item = Read();
     }
 

@@ -32,9 +32,10 @@ internal static class DataTypes
         StandardLibrary.Instance.Members.Keys.Where(type => type.Create is not null && Modules.Contains(type.Module))
             .DistinctBy(type => $"{type.Module}.{type.Name}").ToFrozenDictionary(type => $"{type.Module}.{type.Name}"));
 
+    private static readonly Lazy<FrozenDictionary<ClassObject, string>> Names = new(() => ByName.Value.ToFrozenDictionary(one => one.Value, one => one.Key));
+
     /// <returns>Null if instances of the type cannot be serialized.</returns>
-    public static string? NameOf(ClassObject type) =>
-        $"{type.Module}.{type.Name}" is var name && ByName.Value.GetValueOrDefault(name) == type ? name : null;
+    public static string? NameOf(ClassObject type) => Names.Value.GetValueOrDefault(type);
 
     public static ClassObject? Find(string name) => ByName.Value.GetValueOrDefault(name);
 }

@@ -57,15 +57,16 @@ internal sealed class DataWriter : IFieldVisitor
     {
         if (_depth == MaxDepth)
             throw new ProgramError(ErrorKind.ValueError, $"data is more than {MaxDepth} objects deep, or contains itself");
-        CheckLength();
+        CheckLength(field.String?.Length ?? 0);
         _depth++;
         Write(field);
         _depth--;
     }
 
-    private void CheckLength()
+    /// <param name="more">The least number of bytes that will be written next.</param>
+    private void CheckLength(long more = 0)
     {
-        if (_to.Length + _skipped / 16 > _maxBytes)
+        if (_to.Length + more + _skipped / 16 > _maxBytes)
             throw new ProgramError(ErrorKind.ValueError, $"data is larger than {_maxBytes} bytes");
     }
 
@@ -168,19 +169,23 @@ internal sealed class DataWriter : IFieldVisitor
     /// <summary>Writes an instance with its class name, because the receiver might define the same class.</summary>
     private void WriteInstance(InstanceObject instance)
     {
-        Value content = instance.Payload;
-        if (instance.GetAttribute("_name_").String is { } member)
+        Value content = instance.GetAttribute("_value_");
+        if (content.IsBound && instance.GetAttribute("_name_").String is { } member)
         {
             Tag(DataTag.Member);
             _to.Text(instance.Class.Name);
             _to.Text(member);
-            content = instance.GetAttribute("_value_");
             Visit(ref content);
+            return;
+        }
+        if (instance.Payload.IsBound)
+        {
+            Write(instance.Payload);
             return;
         }
         if (content.IsBound)
         {
-            Write(content);
+            Visit(ref content);
             return;
         }
         Tag(DataTag.Instance);

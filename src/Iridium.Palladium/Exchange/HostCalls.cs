@@ -12,6 +12,8 @@ namespace Iridium.Palladium.Exchange;
 /// <param name="program">Identifies the program in idempotency keys.</param>
 internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<string, ClassObject?> findClass, Guid program)
 {
+    private const int MaxNameLength = 2000;
+
     /// <summary>The reference is weak, because the program can attach any amount of uncounted memory to the exception.</summary>
     private (WeakReference Seen, Exception Cause)? _lastFailure;
 
@@ -44,8 +46,9 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
         return Describe(name, () => Prepare(request, tenant, number, mayBlock: false));
     }
 
+    /// <param name="maxBytes">The limit for the arguments of a call to another program; null if the host has no others.</param>
     /// <returns>Null if the request is not the event loop's.</returns>
-    public HostCallRequest? ReadLoopRequest(HostRequest request, int maxBytes) =>
+    public HostCallRequest? ReadLoopRequest(HostRequest request, int? maxBytes) =>
         request.Call![0].String is { } name && name.StartsWith(TasksModule.Prefix, StringComparison.Ordinal) && request.Call[1].Ref is TupleObject given
             ? LoopRequest.Read(name[TasksModule.Prefix.Length..], given, maxBytes, (error, messages) => PythonTraceback.Describe(machine.Values!, error, messages, CauseOf(error)))
             : null;
@@ -101,6 +104,8 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
     /// <param name="isArranged">Whether a stub has put all arguments in their positions. Otherwise they are a tuple and a dict.</param>
     private Func<CancellationToken, Task<object?>> Prepare(string name, HostObject? target, Func<TupleObject> read, bool isArranged, IdempotencyKey key, bool mayBlock)
     {
+        // A failure holds the name until the program claims it.
+        if (name.Length > MaxNameLength) name = name[..MaxNameLength];
         try
         {
             if (name.StartsWith(ProgramsModule.Prefix, StringComparison.Ordinal))

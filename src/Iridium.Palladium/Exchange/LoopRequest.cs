@@ -58,16 +58,17 @@ internal abstract record LoopRequest : HostCallRequest
     public sealed record Failed(long CallNumber, string Function, UncaughtException Failure) : LoopRequest;
 
     /// <param name="what">The request's name without <see cref="TasksModule.Prefix"/>.</param>
-    /// <param name="maxBytes">The limit for the arguments of a call to another program.</param>
+    /// <param name="maxBytes">The limit for the arguments of a call to another program; null if the host has no others, and needs no arguments.</param>
     /// <param name="describe">Formats an exception, given the messages of its chain.</param>
-    public static HostCallRequest Read(string what, TupleObject given, int maxBytes, Func<ExceptionObject, Value, UncaughtException> describe)
+    public static HostCallRequest Read(string what, TupleObject given, int? maxBytes, Func<ExceptionObject, Value, UncaughtException> describe)
     {
         try
         {
             return (what, given.Items.ToArray()) switch
             {
                 ("start", [{ String: { } name }, { Ref: TupleObject { Items: [{ Ref: TupleObject }, { Ref: DictObject }] } arguments }]) => new StartFunction(name, arguments),
-                ("call", [{ String: { } program }, { String: { } function }, var arguments]) => new StartCall(program, function, DataWriter.ToBytes(arguments, maxBytes)),
+                ("call", [{ String: { } program }, { String: { } function }, var arguments]) =>
+                    new StartCall(program, function, maxBytes is { } limit ? DataWriter.ToBytes(arguments, limit) : []),
                 ("wait", [var seconds]) => new Wait(seconds.IsFloat ? HostCalls.TimeOf(seconds) : null),
                 ("take", [var number]) => new Take(number.Bits),
                 ("abandon", [var number]) => new Abandon(number.Bits),

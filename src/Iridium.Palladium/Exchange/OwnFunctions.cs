@@ -36,13 +36,19 @@ internal static class OwnFunctions
         slot >= machine.Program.Own.Globals || Upgrades.VersionFacts.IsMigration(machine.Program, slot);
 
     /// <summary>Lists the public functions, without classes. Listing costs no fuel.</summary>
-    public static IEnumerable<string> List(ValueMachine machine) =>
-        from variable in machine.Program.Modules[machine.MainModuleNumber].Globals
-        where !variable.Name.StartsWith('_') && machine.Globals[variable.Slot].Ref is not ClassObject && !IsHidden(machine, variable.Slot) && IsOwn(machine, variable.Slot)
-        orderby variable.Slot
-        select variable.Name;
+    public static IEnumerable<string> List(ValueMachine machine)
+    {
+        HashSet<object?> ofOthers = machine.Globals.Where((_, slot) => machine.Program.Globals[slot].Module != machine.MainModuleNumber)
+            .Select(value => value.Ref).ToHashSet(ReferenceEqualityComparer.Instance);
+        return from variable in machine.Program.Modules[machine.MainModuleNumber].Globals
+               where !variable.Name.StartsWith('_') && machine.Globals[variable.Slot].Ref is not ClassObject && !IsHidden(machine, variable.Slot)
+                   && IsOwn(machine, variable.Slot, ofOthers)
+               orderby variable.Slot
+               select variable.Name;
+    }
 
-    private static bool IsOwn(ValueMachine machine, int slot)
+    /// <param name="ofOthers">The values of the other modules' variables, which saves searching them for each of many slots.</param>
+    private static bool IsOwn(ValueMachine machine, int slot, HashSet<object?>? ofOthers = null)
     {
         (Value value, ProgramCode program, int main) = (machine.Globals[slot], machine.Program, machine.MainModuleNumber);
         switch (value.Ref)
@@ -55,7 +61,7 @@ internal static class OwnFunctions
         Binding binding = Bindings.GetValue(program, FindBindings)[slot];
         if (!binding.HasFlag(Binding.Defined)) return false;
         // Bound both ways, as in `try: from fast import f` with a fallback: the value shows which statement ran last.
-        if (binding.HasFlag(Binding.Imported) && (value.Ref is NativeFunction || IsInOtherModule(machine, value.Ref))) return false;
+        if (binding.HasFlag(Binding.Imported) && (value.Ref is NativeFunction || (ofOthers?.Contains(value.Ref) ?? IsInOtherModule(machine, value.Ref)))) return false;
         long debt = machine.Meter.Debt;
         bool isCallable = machine.IsCallable(value);
         machine.Meter.Debt = debt;

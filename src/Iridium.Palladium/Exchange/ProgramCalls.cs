@@ -17,6 +17,9 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
 {
     private const int MaxHashedBytes = 1 << 20;
 
+    /// <summary>A host call that fails throws several .NET exceptions.</summary>
+    private const int FailureFuel = 1000;
+
     private readonly ValueReader _reader = host?.ReaderOr(options) ?? ValueReader.For(options);
     private readonly ValueWriter _writer = new(options);
     private HostCalls? _host;
@@ -69,7 +72,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
             return;
         }
         Step = LoopStep.None;
-        Value callee = OwnFunctions.IsHidden(Values, Values.Program.SlotOf(Values.MainModuleNumber, function)) ? default : Values.FindVariable(function);
+        Value callee = OwnFunctions.IsHidden(Values, Values.Program.SlotOf(Values.MainModuleNumber, function)) ? default : Identify(Values.MainModule, function);
         if (!Values.IsCallable(callee)) throw Missing(function, callee);
         Undo()?.BeginCall();
         var values = new Value[arguments.Length];
@@ -116,7 +119,11 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         return _undo = new UndoLog(machine, limits.Fuel);
     }
 
-    private void Reply(HostReply reply) => machine.Reply(HostObject.Settle(machine.PendingRequest ?? default, reply));
+    private void Reply(HostReply reply)
+    {
+        if (reply is HostReply.Failure) Values.Meter.Debt += FailureFuel;
+        machine.Reply(HostObject.Settle(machine.PendingRequest ?? default, reply));
+    }
 
     /// <summary>Returns a snapshot from before the current call, to store with one taken during it; null during top-level code.</summary>
     public byte[]? BeforeCall() => _undo?.BeforeCall(CallsOfCopy);
@@ -235,7 +242,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     public static byte[] Arguments(ValueReader reader, object?[] positional, IEnumerable<KeyValuePair<string, object?>>? named = null)
     {
         if (positional is [PythonArguments bound]) return bound.Data;
-        var meter = Meter.Unlimited();
+        Meter meter = HostMeter.Create();
         var keywords = new DictObject(meter);
         foreach ((string name, object? value) in named ?? []) keywords.Set(meter, name, reader.Read(meter, value));
         var values = new Value[positional.Length];
@@ -284,9 +291,16 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     internal void ReleaseGarbage() => Values.ReleaseGarbage();
 
     private ClassObject? FindClass(string name) =>
-        Values.FindVariable(name).Ref as ClassObject
-        ?? Values.Modules.Where(module => module is not null).Select(module => Values.FindInModule(module!, name).Ref as ClassObject)
+        Identify(Values.MainModule, name).Ref as ClassObject
+        ?? Values.Modules.Where(module => module is not null).Select(module => Identify(module!, name).Ref as ClassObject)
             .FirstOrDefault(type => type is not null);
+
+    /// <summary>Reads a variable to learn what kind of value it has.</summary>
+    private Value Identify(ModuleObject module, string name) => GrowingStringIn(module, name)?.Head ?? Values.FindInModule(module, name);
+
+    /// <summary>Reading such a variable as the program does would charge it, and could exceed a limit outside the engine.</summary>
+    private GrowingString? GrowingStringIn(ModuleObject module, string name) =>
+        Values.Program.SlotOf(module.Number, name) is >= 0 and var slot ? Values.Globals[slot].Ref as GrowingString : null;
 
     /// <summary>Runs a generator or iterator that the call has returned to its end, so that its items become the result.</summary>
     /// <returns>Whether the machine has to run once more.</returns>
@@ -349,8 +363,11 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     /// <exception cref="InvalidCastException">The value cannot be copied as that type.</exception>
     public T Convert<T>(Value value) => _writer.Write<T>(value);
 
-    public T Get<T>(string variable) => Values.FindVariable(variable) is { IsBound: true } value
-        ? _writer.Write<T>(value) : throw new KeyNotFoundException($"The program has no variable '{variable}'.");
+    public T Get<T>(string variable)
+    {
+        Value value = GrowingStringIn(Values.MainModule, variable) is { } growing ? GrowingString.Peek(growing, Meter.Unlimited()) : Values.FindVariable(variable);
+        return value.IsBound ? _writer.Write<T>(value) : throw new KeyNotFoundException($"The program has no variable '{variable}'.");
+    }
 
     public void Set(string variable, object? value)
     {

@@ -99,7 +99,7 @@ internal sealed class ProgramLoop
     public (long Call, string Function) FirstReady => (Ready is { Count: > 0 } ready ? (ready[0].Ref as InstanceObject)?.GetAttribute("_callback").Ref : null) switch
     {
         BoundMethod { Self.Ref: InstanceObject task } when task.GetAttribute("_coro").Ref is GeneratorObject coroutine => (CallOf(task), coroutine.Body.Code.Name),
-        FunctionObject function => (0, function.Name),
+        FunctionObject function => (0, WaitingTasks.Shorten(function.Name)),
         _ => (0, "callback"),
     };
 

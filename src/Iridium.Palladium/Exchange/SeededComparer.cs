@@ -1,6 +1,8 @@
+using System.Collections.Concurrent;
 using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Iridium.Palladium.Exchange;
@@ -27,6 +29,7 @@ internal static class SeededComparer
     public static JsonSerializerOptions AddTo(JsonSerializerOptions options) => Seeded.GetValue(options, static options => new(options)
     {
         TypeInfoResolver = (options.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver()).WithAddedModifier(UseComparer),
+        Converters = { new ReadOnlyDictionaries() },
     });
 
     public static int HashOf(object? key) => key switch
@@ -57,10 +60,31 @@ internal static class SeededComparer
         Type definition = info.Type.GetGenericTypeDefinition();
         Type? concrete = definition == typeof(HashSet<>) || definition == typeof(ISet<>) ? typeof(HashSet<>)
             : definition == typeof(Dictionary<,>) || definition == typeof(IDictionary<,>) ? typeof(Dictionary<,>)
+            : definition == typeof(ConcurrentDictionary<,>) ? definition
             : null;
         if (concrete is null || arguments[0] == typeof(string)) return;
         object comparer = Activator.CreateInstance(typeof(SeededComparer<>).MakeGenericType(arguments[0]))!;
         Type created = concrete.MakeGenericType(arguments);
         info.CreateObject = () => Activator.CreateInstance(created, comparer)!;
+    }
+
+    /// <summary>The serializer offers no way to create the dictionary behind this interface, so it is read as a concrete one.</summary>
+    private sealed class ReadOnlyDictionaries : JsonConverterFactory
+    {
+        public override bool CanConvert(Type typeToConvert) => typeToConvert.IsGenericType
+            && typeToConvert.GetGenericTypeDefinition() == typeof(IReadOnlyDictionary<,>) && typeToConvert.GenericTypeArguments[0] != typeof(string);
+
+        public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options) =>
+            (JsonConverter)Activator.CreateInstance(typeof(Converter<,>).MakeGenericType(typeToConvert.GenericTypeArguments))!;
+
+        private sealed class Converter<TKey, TValue> : JsonConverter<IReadOnlyDictionary<TKey, TValue>>
+            where TKey : notnull
+        {
+            public override IReadOnlyDictionary<TKey, TValue>? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+                ((JsonConverter<Dictionary<TKey, TValue>>)options.GetConverter(typeof(Dictionary<TKey, TValue>))).Read(ref reader, typeof(Dictionary<TKey, TValue>), options);
+
+            public override void Write(Utf8JsonWriter writer, IReadOnlyDictionary<TKey, TValue> value, JsonSerializerOptions options) =>
+                JsonSerializer.Serialize(writer, value.ToDictionary(), options);
+        }
     }
 }

@@ -24,6 +24,9 @@ internal sealed class ValueReader
     /// <summary>The default maximum depth of JSON. It also stops cyclic objects.</summary>
     private const int MaxDepth = 64;
 
+    /// <summary>Parsing more digits takes long, and is not charged. CPython has the same limit.</summary>
+    private const int MaxDigits = 4300;
+
     private const long TicksOfMicrosecond = TimeSpan.TicksPerMicrosecond;
 
     private readonly JsonSerializerOptions _options;
@@ -81,7 +84,8 @@ internal sealed class ValueReader
         {
             case float number: return (double)number;
             case decimal number: return NewDecimal(meter, number);
-            case ulong or UInt128 or Int128 or BigInteger: return Value.Of(BigInteger.Parse(item.ToString()!, CultureInfo.InvariantCulture));
+            case BigInteger number: return NewInteger(meter, number);
+            case ulong or UInt128 or Int128: return ParseInteger(meter, item.ToString()!);
             case byte or sbyte or short or ushort or uint: return Convert.ToInt64(item, CultureInfo.InvariantCulture);
             case char or Guid or Uri: return NewString(meter, item.ToString()!);
             case Enum: return Read(meter, JsonSerializer.SerializeToElement(item, item.GetType(), _options), depth);
@@ -93,9 +97,9 @@ internal sealed class ValueReader
             case DateOnly date: return new DateObject(date.DayNumber);
             case TimeOnly time: return new TimeObject(time.Ticks / TicksOfMicrosecond);
             case TimeSpan time: return TimeDeltaObject.Of(0, time.Ticks / TicksOfMicrosecond);
-            case JsonElement json: return Read(meter, json, depth);
-            case JsonDocument json: return Read(meter, json.RootElement, depth);
-            case JsonNode json: return Read(meter, JsonSerializer.SerializeToElement(json, _options), depth);
+            case JsonElement json: return ReadDocument(meter, json, depth);
+            case JsonDocument json: return ReadDocument(meter, json.RootElement, depth);
+            case JsonNode json: return ReadDocument(meter, JsonSerializer.SerializeToElement(json, _options), depth);
         }
         if (depth == MaxDepth)
             throw new ArgumentException($"{item.GetType().Name} is more than {MaxDepth} objects deep, or contains itself.");
@@ -115,6 +119,19 @@ internal sealed class ValueReader
         return Read(meter, item, depth);
     }
 
+    private Value ReadDocument(Meter meter, JsonElement json, int depth)
+    {
+        try
+        {
+            return Read(meter, json, depth);
+        }
+        // A document can hold an escape of half a surrogate pair, which is found only when the string is read.
+        catch (InvalidOperationException invalid) when (invalid is not ObjectDisposedException)
+        {
+            throw new ArgumentException($"The JSON cannot be passed: {invalid.Message}", invalid);
+        }
+    }
+
     private Value Read(Meter meter, JsonElement json, int depth, DictObject? before = null)
     {
         switch (json.ValueKind)
@@ -125,7 +142,7 @@ internal sealed class ValueReader
             case JsonValueKind.Number when json.TryGetInt64(out long number): return number;
             case JsonValueKind.Number:
                 string digits = json.GetRawText();
-                return digits.AsSpan().ContainsAny('.', 'e', 'E') ? json.GetDouble() : Value.Of(BigInteger.Parse(digits, CultureInfo.InvariantCulture));
+                return digits.AsSpan().ContainsAny('.', 'e', 'E') ? json.GetDouble() : ParseInteger(meter, digits);
             case JsonValueKind.Array:
                 var list = new ListObject(meter, json.GetArrayLength());
                 foreach (JsonElement item in json.EnumerateArray())
@@ -148,7 +165,7 @@ internal sealed class ValueReader
             if (before is not null && (!before.IsAt(record.Count) || name.Contains((byte)'\\')
                 || !Ascii.Equals(name, before.KeyAt(record.Count).String)))
                 before = null;
-            if (before is null) record.Set(meter, member.Name, item);
+            if (before is null) record.TrySet(meter, NewString(meter, member.Name), item);
             else record.AddFrom(meter, before, record.Count, item);
         }
         return record;
@@ -227,6 +244,16 @@ internal sealed class ValueReader
     {
         meter.Take(32 + 2L * text.Length);
         return text;
+    }
+
+    private static Value ParseInteger(Meter meter, string digits) => digits.AsSpan().TrimStart('-').Length <= MaxDigits
+        ? NewInteger(meter, BigInteger.Parse(digits, CultureInfo.InvariantCulture))
+        : throw new ArgumentException($"An integer has more than {MaxDigits} digits.");
+
+    private static Value NewInteger(Meter meter, BigInteger number)
+    {
+        meter.TakeInteger(number);
+        return Value.Of(number);
     }
 
     private static DecimalObject NewDecimal(Meter meter, decimal number)

@@ -30,6 +30,8 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     /// <summary>More digits take quadratic time to write and to read again.</summary>
     private const int MaxNumberBytes = 2000;
 
+    private const int MaxPathLength = 500;
+
     private static readonly JsonWriterOptions PlainOptions = new()
     {
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true, MaxDepth = 2 * MaxDepth,
@@ -51,9 +53,15 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             value = value.Ref is Library.Modules.Programs.HostObject item ? item.Fields : ContentOf(value);
             BytesLeft.Value -= ValueBytes + (value.String?.Length ?? value.Object?.Size ?? 0);
             if (value.Ref is InstanceObject { Attributes: { } attributes }) BytesLeft.Value -= attributes.Size + KeyLengths(attributes);
-            if (value.Ref is DecimalObject number) BytesLeft.Value -= CheckDigits(number).Size * (8L + number.Size / 64);
+            if (value.Ref is DecimalObject number) ChargeDigits(number);
             if (value.Ref is DictObject dict) BytesLeft.Value -= KeyLengths(dict);
             return BytesLeft.Value >= 0 ? value : throw new InvalidCastException($"The copy would be larger than {MaxBytes} bytes.");
+        }
+
+        public DecimalObject ChargeDigits(DecimalObject number)
+        {
+            BytesLeft.Value -= CheckDigits(number).Size * (8L + number.Size / 64);
+            return number;
         }
     }
 
@@ -90,10 +98,14 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         }
         catch (JsonException wrong)
         {
-            string where = wrong.Path is null or "$" ? "" : $" (at {wrong.Path[1..].TrimStart('.')})";
+            string where = wrong.Path is null or "$" ? "" : $" (at {PathOf(wrong)})";
             throw new InvalidCastException($"{Describe(value)}{where} cannot be converted to {Name(type)}.", wrong);
         }
     }
+
+    /// <summary>The place of a mismatch inside a list or object. It contains the program's keys, so it is shortened.</summary>
+    public static string PathOf(JsonException wrong) =>
+        wrong.Path.AsSpan(1).TrimStart('.') is var path && path.Length <= MaxPathLength ? path.ToString() : $"{path[..MaxPathLength]}...";
 
     private object? ConvertThroughJson(Value value, Type type)
     {
@@ -166,10 +178,15 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             case DictObject dict:
                 var mixed = new Dictionary<object, object?>(dict.Count, SeededComparer<object>.Instance);
                 for (int index = 0; index < dict.End; index++)
-                    if (dict.IsAt(index)) mixed.Add(ToObject(dict.KeyAt(index), walk.Deeper) ?? "None", ToObject(dict.ItemAt(index), walk.Deeper));
+                {
+                    // The message of Add would contain the key, and writing the digits of a large integer takes minutes.
+                    if (dict.IsAt(index) && !mixed.TryAdd(ToObject(dict.KeyAt(index), walk.Deeper) ?? "None", ToObject(dict.ItemAt(index), walk.Deeper)))
+                        throw new ArgumentException("Two of its keys are equal there.");
+                }
                 return mixed;
             case DecimalObject number:
                 return decimal.TryParse(TextOf(number), NumberStyles.Float, CultureInfo.InvariantCulture, out decimal exact) ? exact : TextOf(number);
+            case InstanceObject instance when HasContent(instance): return ToObject(value, walk.Deeper);
             case InstanceObject instance:
                 var members = new Dictionary<string, object?>();
                 foreach ((string name, Value member) in MembersOf(instance)) members.Add(name, ToObject(member, walk.Deeper));
@@ -222,6 +239,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
                 }
                 json.WriteEndObject();
                 break;
+            case InstanceObject instance when HasContent(instance): WriteJson(json, value, walk.Deeper); break;
             case InstanceObject instance:
                 json.WriteStartObject();
                 foreach ((string name, Value member) in MembersOf(instance))
@@ -272,7 +290,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         {
             string text => text,
             BigIntegerObject big => DigitsOf(big, walk),
-            DecimalObject number => TextOf(number),
+            DecimalObject number => TextOf(walk.ChargeDigits(number)),
             DayObject day => day is DateTimeObject time ? IsoText.Of(time, 'T', "auto") : day.Text,
             HeapObject => throw new InvalidCastException($"A key that is a {Classes.Of(key).FullName} has no .NET equivalent: use a str or an int."),
             _ => key.ToString(),
@@ -287,6 +305,9 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         if (value.Ref is InstanceObject member && member.GetAttribute("_value_") is { IsBound: true } content) return content;
         return PlainData.Unwrap(value);
     }
+
+    /// <summary>The content of an object can have content of its own. <see cref="HostCopyPrice"/> does not charge for its attributes.</summary>
+    private static bool HasContent(InstanceObject instance) => instance.Payload.IsBound || instance.GetAttribute("_value_").IsBound;
 
     private static bool HasStringKeys(DictObject dict)
     {
@@ -336,7 +357,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             : throw new InvalidCastException($"A copy would take more than {MaxJsonBytes} bytes as JSON.");
     }
 
-    private static TimeSpan Ticks(TimeDeltaObject duration) => new((long)duration.Total * TimeSpan.TicksPerMicrosecond);
+    private static TimeSpan Ticks(TimeDeltaObject duration) => new(checked((long)duration.Total * TimeSpan.TicksPerMicrosecond));
 
     private static string TextOf(DecimalObject number) => DecimalText.Of(Meter.Unlimited(), number);
 

@@ -31,7 +31,7 @@ internal sealed class WaitingTasks(Machine machine, ProgramLoop loop)
         return found;
     }
 
-    private static string Shorten(string text) => text.Length <= MaxText ? text : $"{text.AsSpan(0, MaxText)}…";
+    public static string Shorten(string text) => text.Length <= MaxText ? text : $"{text.AsSpan(0, MaxText)}…";
 
     private static string NameOf(InstanceObject task) => Shorten(task.GetAttribute("_name").String ?? "");
 
@@ -66,11 +66,11 @@ internal sealed class WaitingTasks(Machine machine, ProgramLoop loop)
     {
         (null, "sleep") => "sleep",
         (null, "wait") => "asyncio.wait()",
-        (null, "call_host") => $"host function {Local(frame, "name").String}()",
+        (null, "call_host") => $"host function {Shorten(Local(frame, "name").String ?? "")}()",
         (null, "to_thread") => Local(frame, "func").Ref switch
         {
             FunctionObject function => $"host function {Values.Program.Modules[function.Code.Module].Name}.{function.Code.Name}()",
-            Library.Modules.Programs.ProgramFunction other => $"{other.Name}() of program {other.Program}",
+            Library.Modules.Programs.ProgramFunction other => $"{Shorten(other.Name)}() of program {Shorten(other.Program)}",
             _ => null,
         },
         ({ } queue, "get" or "put" or "join") => $"{Named(queue.Class.Name, queue)} ({frame.Body.Code.Name})",

@@ -131,8 +131,8 @@ internal sealed class HostFunction(string module, string name, IReadOnlyList<Hos
         catch (InvalidCastException wrong)
         {
             // Report the path of a mismatch inside a list or object.
-            string type = wrong.InnerException is JsonException { Path: { Length: > 1 } path }
-                ? $"{Classes.Of(value).FullName} (at {path[1..].TrimStart('.')})" : Classes.Of(value).Name;
+            string type = wrong.InnerException is JsonException { Path.Length: > 1 } mismatch
+                ? $"{Classes.Of(value).FullName} (at {ValueWriter.PathOf(mismatch)})" : Classes.Of(value).Name;
             throw Invalid(parameter, type);
         }
     }

@@ -19,7 +19,8 @@ internal static class DirectCalls
         var results = new ListObject(call.Meter, items.Length);
         foreach (Value item in items)
         {
-            if (TryApply(ref call, function, item) is not { IsBound: true } result) return null;
+            call.Work(1);
+            if (Apply(ref call, function, item) is not { IsBound: true } result) return null;
             results.Add(call.Meter, result);
         }
         return results;
@@ -29,6 +30,11 @@ internal static class DirectCalls
     public static Value TryApply(ref NativeCall call, Value function, Value item)
     {
         call.Work(1);
+        return Apply(ref call, function, item);
+    }
+
+    private static Value Apply(ref NativeCall call, Value function, Value item)
+    {
         switch (function.Ref)
         {
             case ItemGetter or AttributeGetter when Classes.Of(function).IsBuiltIn:

@@ -16,6 +16,7 @@ internal static class Literals
         " !#$%&()*+,-./0123456789:;<=>?@ABCDEFGHIJKLMNOPQRSTUVWXYZ[]^_`abcdefghijklmnopqrstuvwxyz{|}~");
 
     /// <summary>Returns the shortest form that round-trips, such as <c>1e+16</c>, <c>0.1</c> or <c>inf</c>.</summary>
+    [Bounded("A float has at most 24 characters.")]
     public static string Of(double number)
     {
         var buffer = new TextBuffer(Meter.Unlimited());
@@ -26,6 +27,7 @@ internal static class Literals
     /// <summary>
     /// Uses single quotes, unless the string contains single but no double quotes. Unprintable characters are escaped.
     /// </summary>
+    [Bounded("It quotes at most MaxQuotedLength characters.")]
     public static string Of(string text)
     {
         var buffer = new TextBuffer(Meter.Unlimited());
@@ -34,6 +36,7 @@ internal static class Literals
     }
 
     /// <summary>Formats bytes, such as <c>b'\x00abc'</c>.</summary>
+    [Bounded("It quotes at most MaxQuotedLength characters.")]
     public static string Of(ReadOnlySpan<byte> bytes)
     {
         var buffer = new TextBuffer(Meter.Unlimited());
@@ -55,16 +58,21 @@ internal static class Literals
 
     public static void Append(ref TextBuffer buffer, string text)
     {
+        buffer.Meter.Scan<byte>(text.Length);
         char quote = text.Contains('\'') && !text.Contains('"') ? '"' : '\'';
         buffer.Append(quote);
         ReadOnlySpan<char> rest = text;
-        int special = 0;
-        for (; rest.IndexOfAnyExcept(Plain) is >= 0 and var index; special++)
+        for (int special = 0; rest.IndexOfAnyExcept(Plain) is >= 0 and var index;)
         {
-            if (special % 64 == 63) buffer.Meter.Work(64);
             buffer.Append(rest[..index]);
-            int length = AppendSpecial(ref buffer, rest[index..], quote);
-            rest = rest[(index + length)..];
+            // In most scripts, one such character follows another, and a search for each would take longer than writing it.
+            do
+            {
+                if (++special % 8 == 0) buffer.Meter.Work(8);
+                index += AppendSpecial(ref buffer, rest[index..], quote);
+            }
+            while (index < rest.Length && !Plain.Contains(rest[index]));
+            rest = rest[index..];
         }
         buffer.Append(rest);
         buffer.Append(quote);
@@ -72,8 +80,8 @@ internal static class Literals
 
     public static void Append(ref TextBuffer buffer, ReadOnlySpan<byte> bytes)
     {
-        char quote = bytes.Contains((byte)'\'') && !bytes.Contains((byte)'"') ? '"' : '\'';
         buffer.Meter.WorkInBulk(bytes.Length / 2);
+        char quote = bytes.Contains((byte)'\'') && !bytes.Contains((byte)'"') ? '"' : '\'';
         buffer.Append('b');
         buffer.Append(quote);
         foreach (byte one in bytes)

@@ -23,6 +23,7 @@ internal readonly record struct SliceIndexes(int Start, int Step, int Count)
     {
         // This also rejects non-integers.
         bool isBackward = Resolve(slice, 0).Step < 0;
+        if (length.GetBitLength() > 64) IntegerArithmetic.Charge(meter, length.GetBitLength());
         BigInteger lowest = isBackward ? -1 : 0, highest = length + lowest;
         return (Within(slice.Start, isBackward ? highest : lowest), Within(slice.Stop, isBackward ? lowest : highest),
             slice.Step.IsNone ? 1 : PlainData.Integer(PlainData.Unwrap(slice.Step)));

@@ -30,6 +30,7 @@ internal static class SortRank
     /// <summary>Determines how keys are ranked.</summary>
     /// <param name="keys">At least one key.</param>
     /// <param name="isExact">Whether keys of equal rank are equal.</param>
+    [ChargedByCaller("The number of keys.")]
     public static Kind KindOf(ReadOnlySpan<Value> keys, out bool isExact)
     {
         Kind kinds = 0;
@@ -68,6 +69,7 @@ internal static class SortRank
     };
 
     /// <summary>Packs the first nine characters. One that is not ASCII ends the rank.</summary>
+    [Bounded("It reads at most nine characters.")]
     private static long OfString(string text)
     {
         const int Characters = 9, Bits = 7, Highest = (1 << Bits) - 1;

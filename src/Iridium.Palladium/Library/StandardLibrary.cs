@@ -19,6 +19,7 @@ public sealed class StandardLibrary : ILibrary
     /// <summary>Mutable types. Programs recognize them by a <c>__hash__</c> of None.</summary>
     private static readonly ClassObject[] Unhashable = [Classes.List, Classes.Dict, Classes.Set, Classes.ByteArray, DictViewObject.Keys, DictViewObject.Pairs];
 
+    [Bounded("It builds a static table.")]
     private StandardLibrary()
     {
         var members = new Dictionary<ClassObject, Dictionary<string, Value>>();
@@ -62,6 +63,8 @@ public sealed class StandardLibrary : ILibrary
     internal bool IsInternalModule(string name) =>
         name is ['_', not '_', ..] and not ("_collections" or "_heapq" or "_operator" or "_thread");
 
+    bool ILibrary.IsData(ClassObject type) => Exchange.DataTypes.NameOf(type) is not null;
+
     string? ILibrary.NoteOnAttribute(Value target, string name) =>
         name.Length < MaxNameLength && UnsupportedApis.HasAttribute(target, name) ? UnsupportedApis.Note : null;
 
@@ -69,6 +72,7 @@ public sealed class StandardLibrary : ILibrary
         qualifiedName.Length + keyword.Length < MaxNameLength && UnsupportedApis.HasKeyword(qualifiedName, keyword) ? UnsupportedApis.Note : null;
 
     /// <summary>The member tables of built-in types. Later entries override earlier ones.</summary>
+    [Bounded("It builds a static table.")]
     private static IEnumerable<(ClassObject Type, MemberTable Table)> Tables() =>
     [
         .. CoreMembers.Tables.Select(table => (table.Key, table.Value)),
@@ -128,6 +132,7 @@ public sealed class StandardLibrary : ILibrary
         RepeatIterator.Type, .. ChoiceIterator.Types,
     ];
 
+    [Bounded("It builds a static table.")]
     private static void Add(Dictionary<ClassObject, Dictionary<string, Value>> members, ClassObject type, MemberTable table)
     {
         if (!members.TryGetValue(type, out Dictionary<string, Value>? own)) members[type] = own = [];
@@ -135,6 +140,7 @@ public sealed class StandardLibrary : ILibrary
     }
 
     /// <summary>Sets the owner of each function, for messages and snapshots.</summary>
+    [Bounded("It builds a static table.")]
     private static IReadOnlyDictionary<string, Value> Own(string owner, MemberTable table)
     {
         foreach ((_, Value member) in table)
@@ -145,6 +151,7 @@ public sealed class StandardLibrary : ILibrary
         return table.Members;
     }
 
+    [Bounded("It builds a static table.")]
     private static Dictionary<string, Value> MakeBuiltIns()
     {
         var names = new Dictionary<string, Value>

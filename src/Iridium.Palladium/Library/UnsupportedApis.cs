@@ -16,6 +16,9 @@ internal static class UnsupportedApis
     /// <summary>Library classes come last in the MRO, and the search is not metered.</summary>
     private const int MaxAncestors = 6;
 
+    /// <summary>No class of the library has a longer name, and hashing one is not metered.</summary>
+    private const int MaxClassNameLength = 64;
+
     private static readonly Dictionary<string, List<string>> Owners = Read();
 
     /// <summary>
@@ -28,8 +31,10 @@ internal static class UnsupportedApis
     public static IReadOnlyList<string> OwnersOf(string member) =>
         Owners.TryGetValue(member, out List<string>? owners) ? owners : Array.Empty<string>();
 
+    [Bounded("A member has few owners in the static table.")]
     public static bool Has(string owner, string member) => OwnersOf(member).Contains(owner);
 
+    [Bounded("It looks up short names, for at most MaxAncestors classes.")]
     public static bool HasAttribute(Value target, string name)
     {
         if (target.Ref is ModuleObject module) return Has(module.Name, name);
@@ -37,12 +42,13 @@ internal static class UnsupportedApis
         ClassObject[] types = (target.Ref as ClassObject ?? Classes.Of(target)).Mro;
         foreach (ClassObject type in types.AsSpan(Math.Max(0, types.Length - MaxAncestors)))
         {
-            if (type.Module != "__main__" && ByLastName.Value.Contains((type.Name, name))) return true;
+            if (type is { Module: not "__main__", Name.Length: <= MaxClassNameLength } && ByLastName.Value.Contains((type.Name, name))) return true;
         }
         return false;
     }
 
     /// <param name="function">Its qualified name.</param>
+    [Bounded("StandardLibrary.NoteOnKeyword skips long names.")]
     public static bool HasKeyword(string function, string keyword) => function.Split('.') switch
     {
         [var type, "__init__" or "__new__"] => OwnersOf($"{type}({keyword}=)").Count > 0,
@@ -50,6 +56,7 @@ internal static class UnsupportedApis
         _ => OwnersOf($"{function}({keyword}=)").Count > 0,
     };
 
+    [Bounded("It builds a static table.")]
     private static Dictionary<string, List<string>> Read()
     {
         var all = new Dictionary<string, List<string>>();

@@ -81,16 +81,28 @@ internal sealed class Guards(SourceText source)
         if (mask != 0 && span.Start < span.End) _regions.Add((span, mask));
     }
 
-    /// <summary>Regions nest no deeper than the syntax does, so filling one entry per character takes linear time.</summary>
     private int MaskAt(Span place)
     {
         if (_regions.Count == 0 || place.Start >= source.Text.Length) return 0;
-        if (_masks is null)
+        return (_masks ??= MasksByPosition())[place.Start];
+    }
+
+    /// <summary>Any number of regions can overlap, so an entry is written only if it gains a bit.</summary>
+    private int[] MasksByPosition()
+    {
+        int[] masks = new int[source.Text.Length];
+        int[] filled = new int[32];
+        foreach ((Span span, int mask) in _regions.OrderBy(region => region.Span.Start))
         {
-            _masks = new int[source.Text.Length];
-            foreach ((Span span, int mask) in _regions)
-                for (int index = span.Start; index < Math.Min(span.End, _masks.Length); index++) _masks[index] |= mask;
+            int end = Math.Min(span.End, masks.Length), start = end;
+            for (int bit = 0; bit < filled.Length; bit++)
+            {
+                if ((mask >> bit & 1) == 0) continue;
+                start = Math.Min(start, filled[bit]);
+                filled[bit] = Math.Max(filled[bit], end);
+            }
+            for (int index = Math.Max(start, span.Start); index < end; index++) masks[index] |= mask;
         }
-        return _masks[place.Start];
+        return masks;
     }
 }

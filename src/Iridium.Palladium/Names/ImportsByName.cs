@@ -38,7 +38,7 @@ internal sealed class ImportsByName
                     Literals.Add(package + literal);
                 // The fromlist of __import__.
                 else if (argument.Value is Expression.List { Items: var items })
-                    Literals.UnionWith(items.OfType<Expression.Constant>().Select(item => $"{literal}.{item.Value}").Where(IsName));
+                    Literals.UnionWith(items.OfType<Expression.Constant>().Select(item => $"{literal}.{item.Value as string}").Where(IsName));
             }
             return;
         }
@@ -49,7 +49,7 @@ internal sealed class ImportsByName
             Expression.Binary(Expression.Constant { Value: string start }, "+", _, _) => start,
             _ => null,
         };
-        if (prefix is not null && IsName(prefix + "a")) _prefixes.Add(prefix);
+        if (prefix is not null && _prefixes.Count < MaxGuesses && IsName(prefix + "a")) _prefixes.Add(prefix);
     }
 
     private static bool IsName(string text) => text is { Length: > 0 and < MaxNameLength } and [not (>= '0' and <= '9'), ..]

@@ -47,6 +47,8 @@ internal sealed partial class NameCollector
     private void NoteMember(Expression.Attribute attribute)
     {
         table.Members.Add(attribute.Id);
+        // The instruction will hold the mangled name.
+        Mangle(attribute.Id);
         if (attribute.Id == "__import__") Require(ValueMachine.ImportModule, attribute.Id);
         table.Attributes.Add(new FoundAttribute(attribute, _scope));
         NoteAttribute(attribute.Value, attribute.Id);
@@ -151,7 +153,7 @@ internal sealed partial class NameCollector
 
     private void Read(string name)
     {
-        _scope.Use(_scope.Mangle(name), NameUse.Read);
+        _scope.Use(Mangle(name), NameUse.Read);
         _topLevel.Reads.Add(name);
         if (name == "__import__" && !isOfLibrary) Require(ValueMachine.ImportModule, name);
         // Zero-argument super() refers to the enclosing class.
@@ -163,7 +165,7 @@ internal sealed partial class NameCollector
         table.Bindings.Add(new FoundBinding(name, _scope, source));
         CheckAssignable(name, span);
         if (_scope.Kind == ScopeKind.Module) _topLevel.Binds.Add(name);
-        _scope.Use(_scope.Mangle(name), use);
+        _scope.Use(Mangle(name), use);
     }
 
     private void CheckAssignable(string? name, Span span)
@@ -241,7 +243,7 @@ internal sealed partial class NameCollector
     private void VisitLambda(Expression.Lambda lambda)
     {
         VisitDefaults(lambda.Parameters);
-        Enter(table.Open(lambda, ScopeKind.Function, "<lambda>", _scope, _scope.ClassName), () =>
+        Enter(Open(lambda, ScopeKind.Function, "<lambda>", _scope.ClassName), () =>
         {
             BindParameters(lambda.Parameters);
             Visit(lambda.Body);
@@ -256,7 +258,7 @@ internal sealed partial class NameCollector
         bool generator = comprehension.Kind == ComprehensionKind.Generator;
         VisitIterable(comprehension.Clauses[0].Iterable);
         ScopeKind kind = generator ? ScopeKind.Generator : ScopeKind.Inline;
-        Scope scope = table.Open(comprehension, kind, generator ? "<genexpr>" : "", _scope, _scope.ClassName);
+        Scope scope = Open(comprehension, kind, generator ? "<genexpr>" : "", _scope.ClassName);
         bool isAsync = comprehension.Clauses.Any(clause => clause.IsAsync);
         if (isAsync && !generator) CheckAsyncComprehension(comprehension.Span);
         scope.IsGenerator = generator;
@@ -297,7 +299,8 @@ internal sealed partial class NameCollector
         Scope scope = _scope;
         while (scope.Kind is ScopeKind.Inline or ScopeKind.Generator)
         {
-            string mangled = scope.Mangle(name);
+            string mangled = Mangle(name);
+            errors.Source.Spend(1 + mangled.Length / 64);
             if ((scope.UseOf(mangled) & NameUse.Iteration) != 0)
             {
                 errors.Add(named.Target.Span, ErrorMessages.WalrusOfIteration(name));
@@ -308,7 +311,7 @@ internal sealed partial class NameCollector
         }
         if (scope != _scope && scope.Kind == ScopeKind.Class)
             errors.Add(named.Target.Span, ErrorMessages.WalrusInClass);
-        scope.Use(scope.Mangle(name), NameUse.Bound);
+        scope.Use(Mangle(name), NameUse.Bound);
     }
 
     private void VisitYield(Span span)

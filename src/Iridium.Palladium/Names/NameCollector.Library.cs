@@ -23,6 +23,7 @@ internal sealed partial class NameCollector
     {
         table.Imports.Add(new FoundImport(import, _scope, _replaced) { IsLastResort = _fallback.Contains(import) });
         _topLevel.Imports.Add(import);
+        table.HasStarImport |= import is Statement.ImportFrom { Names.IsEmpty: true };
         if (import is Statement.ImportFrom { Module: "types", Level: 0 } types)
             foreach (ImportedName name in types.Names) _importedTypes[name.Alias ?? name.Name] = name.Name;
         if (import is not Statement.Import modules) return;
@@ -96,6 +97,9 @@ internal sealed partial class NameCollector
     }
 
     /// <summary>Adds a definition of the library to the image, without importing it.</summary>
-    private void Require(string module, string name) =>
+    private void Require(string module, string name)
+    {
+        errors.Source.Spend();
         _topLevel.Imports.Add(new Statement.ImportFrom(module, 0, [new ImportedName(name, null, default)], default));
+    }
 }

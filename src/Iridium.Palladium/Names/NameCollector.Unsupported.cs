@@ -30,6 +30,7 @@ internal sealed partial class NameCollector
 
     private void CheckBase(Expression parent, Statement.Class type)
     {
+        errors.Source.Spend(type.Body.Length / 64);
         if (parent is Expression.Name { Id: "map" or "zip" or "enumerate" } iterator && IsBuiltIn(iterator.Id)
             && type.Body.OfType<Statement.Function>().FirstOrDefault(method => method.Name == "__next__") is { } next)
             Reject($"overriding __next__ of {iterator.Id}", "store an instance in an attribute", next.Header);

@@ -186,7 +186,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
         {
             if (annotation.IsSimple || annotation.Value is not null)
                 Bind(name, NameUse.Bound | NameUse.Annotated, annotation.Value);
-            string mangled = _scope.Mangle(name.Id);
+            string mangled = Mangle(name.Id);
             if ((_scope.UseOf(mangled) & NameUse.Global) != 0 && annotation.IsSimple)
                 errors.Add(annotation.Span, ErrorMessages.AnnotatedGlobal(name.Id, "global"));
         }
@@ -220,7 +220,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
         }
         foreach (string name in names)
         {
-            string mangled = _scope.Mangle(name);
+            string mangled = Mangle(name);
             NameUse before = _scope.UseOf(mangled);
             string? problem =
                 (before & NameUse.Parameter) != 0 ? ErrorMessages.ParameterAndGlobal(name, word) :
@@ -243,7 +243,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
         Scope outer = _scope;
         OpenTypeParameters(function.TypeParameters);
         VisitTypes(function.Signature);
-        Scope scope = table.Open(function, ScopeKind.Function, function.Name, _scope, _scope.ClassName);
+        Scope scope = Open(function, ScopeKind.Function, function.Name, _scope.ClassName);
         scope.IsAsync = function.IsAsync;
         scope.ActsAsCoroutine = function.Decorators.Any(decorator => NameInTypes(decorator) == "coroutine");
         Enter(scope, () =>
@@ -276,7 +276,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
 
     private Scope OpenForTypes(object node, ScopeKind kind, string name, string place)
     {
-        Scope scope = table.Open(node, kind, name, _scope, _scope.ClassName);
+        Scope scope = Open(node, kind, name, _scope.ClassName);
         scope.TypeContext = place;
         if (_scope.Frame.Kind != ScopeKind.Class) return scope;
         scope.VisibleClass = _scope.Frame;
@@ -299,7 +299,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
     private void VisitTypes(Signature signature)
     {
         if (!signature.HasTypes) return;
-        Scope types = table.Open(signature, ScopeKind.Function, "__annotate__", _scope, _scope.ClassName);
+        Scope types = Open(signature, ScopeKind.Function, "__annotate__", _scope.ClassName);
         Enter(types, () =>
         {
             foreach (Parameter parameter in signature.Parameters) Visit(parameter.Annotation);
@@ -330,7 +330,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
             if (argument.Kind == ArgumentKind.Positional) CheckBase(argument.Value, type);
         }
         CheckMetaclass(type);
-        Enter(table.Open(type, ScopeKind.Class, type.Name, _scope, type.Name), () => Visit(type.Body));
+        Enter(Open(type, ScopeKind.Class, type.Name, type.Name), () => Visit(type.Body));
         _scope = outer;
     }
 
@@ -343,7 +343,7 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
     {
         foreach (Parameter parameter in parameters)
         {
-            string name = _scope.Mangle(parameter.Name);
+            string name = Mangle(parameter.Name);
             if (_scope.UseOf(name) != NameUse.None)
                 errors.Add(parameter.Span, ErrorMessages.DuplicateParameter(parameter.Name));
             CheckAssignable(name, parameter.Span);
@@ -352,6 +352,21 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
             if (parameter.Kind is ParameterKind.PositionalOnly or ParameterKind.Positional or ParameterKind.Star)
                 _scope.FirstParameter ??= parameter.Name;
         }
+    }
+
+    /// <summary>A private name grows by the name of its class, which the source has only once.</summary>
+    private string Mangle(string name)
+    {
+        string mangled = _scope.Mangle(name);
+        errors.Source.Spend((mangled.Length - name.Length) / 16);
+        return mangled;
+    }
+
+    private Scope Open(object node, ScopeKind kind, string name, string? className)
+    {
+        Scope scope = table.Open(node, kind, name, _scope, className);
+        errors.Source.Spend(4 + scope.QualifiedName.Length / 32);
+        return scope;
     }
 
     private void Enter(Scope scope, Action visit)

@@ -28,6 +28,7 @@ internal static class NameResolver
     {
         foreach ((string name, NameUse use) in scope.Uses)
         {
+            errors.Source.Spend(scope.Height * (32 + name.Length) / 512);
             Variable? variable = null;
             if ((use & NameUse.Nonlocal) != 0)
             {
@@ -38,7 +39,7 @@ internal static class NameResolver
             else if (scope.HasVariables && scope.Variables.TryGetValue(name, out Variable? own)) variable = own;
             else if ((use & (NameUse.Global | NameUse.Bound)) == 0) variable = FindAround(scope, name);
             scope.Resolve(name, variable);
-            if (variable is not null && variable.Owner.Frame != scope.Frame) Capture(scope, variable);
+            if (variable is not null && variable.Owner.Frame != scope.Frame) Capture(scope, variable, errors.Source);
         }
     }
 
@@ -55,12 +56,14 @@ internal static class NameResolver
     }
 
     /// <summary>Passes a variable through every frame between its owner and its user.</summary>
-    private static void Capture(Scope scope, Variable variable)
+    private static void Capture(Scope scope, Variable variable, SourceText source)
     {
         variable.IsCell = true;
         for (Scope frame = scope.Frame; frame != variable.Owner.Frame; frame = frame.Parent!.Frame)
         {
             if (!frame.Capture(variable)) return;
+            // The image has the name once for each frame.
+            source.Spend(1 + variable.Name.Length / 16);
         }
     }
 }

@@ -25,7 +25,7 @@ internal sealed class NameTable
     public List<FoundImport> Imports { get; } = [];
 
     /// <summary>Whether the module has a star import, so that it also has another module's names.</summary>
-    public bool HasStarImport => Imports.Any(import => import.Statement is Statement.ImportFrom { Names.IsEmpty: true });
+    public bool HasStarImport { get; set; }
 
     public List<TopLevelStatement> TopLevel { get; } = [];
 
@@ -79,6 +79,12 @@ internal sealed class NameTable
     public ILookup<string, TopLevelStatement> Binding => _binding ??= (
         from statement in TopLevel
         from name in statement.Binds
+        select (name, statement)).ToLookup(pair => pair.name, pair => pair.statement);
+
+    /// <summary>The top-level statements that bind or change each module variable.</summary>
+    public ILookup<string, TopLevelStatement> Affecting => field ??= (
+        from statement in TopLevel
+        from name in statement.Binds.Union(statement.Changes)
         select (name, statement)).ToLookup(pair => pair.name, pair => pair.statement);
 
     /// <summary>All scopes, each after its parent.</summary>

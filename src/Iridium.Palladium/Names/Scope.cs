@@ -187,7 +187,7 @@ internal sealed class Scope
     /// <summary>Mangles a private name, <c>__name</c>, with the name of its class.</summary>
     public string Mangle(string name)
     {
-        if (ClassName is null || !name.StartsWith("__") || name.EndsWith("__") || name.Contains('.')) return name;
+        if (ClassName is null || name is (not ['_', '_', ..]) or [.., '_', '_'] || name.Contains('.')) return name;
         string owner = ClassName.TrimStart('_');
         return owner.Length == 0 ? name : $"_{owner}{name}";
     }

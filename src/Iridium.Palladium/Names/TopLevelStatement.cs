@@ -21,4 +21,12 @@ internal sealed class TopLevelStatement(Statement statement)
     public HashSet<string> Changes { get; } = [];
 
     public List<Statement> Imports { get; } = [];
+
+    /// <summary>If this is an <c>import</c>, its modules by the names that they bind.</summary>
+    public ILookup<string, ImportedModule> ImportedModules =>
+        field ??= ((statement as Statement.Import)?.Modules ?? []).ToLookup(module => module.Alias ?? module.Module.Split('.')[0]);
+
+    /// <summary>If this is a <c>from … import</c>, its parts by the names that they bind.</summary>
+    public ILookup<string, ImportedName> ImportedNames =>
+        field ??= ((statement as Statement.ImportFrom)?.Names ?? []).ToLookup(name => name.Alias ?? name.Name);
 }

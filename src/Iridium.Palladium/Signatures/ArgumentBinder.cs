@@ -48,6 +48,10 @@ internal sealed class ArgumentBinder
             // Data that is too deep, a number that is out of range, or a string that is not valid Unicode.
             throw new ArgumentException($"The arguments of {function}() cannot be passed: {invalid.Message}", invalid);
         }
+        catch (WorkLimitException)
+        {
+            throw new ArgumentException(HintConverter.TooComplex);
+        }
     }
 
     private List<Argument> Unchecked() =>

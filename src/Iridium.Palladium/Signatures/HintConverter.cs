@@ -29,24 +29,31 @@ internal readonly record struct Converted(Value Value, bool IsPlan = false)
 /// <summary>Converts JSON to values by type hints. A mismatch is a null result and not an exception, because unions try one type after another.</summary>
 internal sealed class HintConverter
 {
-    /// <summary>Nested unions can take exponential time.</summary>
+    public const string TooComplex = "The arguments are too complex to match against the type hints. Send fewer or flatter values.";
+
+    /// <summary>Nested unions can take exponential time, and each option of a union reads its value again.</summary>
     private const int MaxSteps = 10_000_000;
+
+    /// <summary>The steps that a .NET exception and a small JSON document are worth.</summary>
+    private const int ExceptionSteps = 300, DocumentSteps = 8;
 
     /// <summary>Parsing a number takes quadratic time. CPython has the same limit.</summary>
     private const int MaxDigits = 4300;
 
-    private readonly Meter _meter = Meter.Unlimited();
+    private readonly Meter _meter = HostMeter.Create();
     private readonly ValueReader _reader = ValueReader.For(Naming.Default);
     private Func<string> _problem = () => "";
     private string _path = "";
-    private int _steps;
+    private long _steps;
 
     /// <summary>Describes the latest mismatch.</summary>
     public string Describe(string name) => $"'{name}{_path}' {_problem()}";
 
     public Converted? Convert(TypeHint hint, JsonElement json)
     {
-        if (++_steps > MaxSteps) throw new ArgumentException("The arguments are too complex to match against the type hints. Send fewer or flatter values.");
+        // A container that has a hint for its items is read item by item.
+        bool isReadWhole = json.ValueKind is not (JsonValueKind.Array or JsonValueKind.Object) || hint is TypeHint.Scalar(ScalarKind.Any);
+        Spend(1 + (isReadWhole ? StepsToRead(json) : 0) + (hint is TypeHint.Class named ? named.Definition.Fields.Length / 16 : 0));
         return (hint, json.ValueKind) switch
         {
             (TypeHint.Scalar(ScalarKind.Uuid), JsonValueKind.String) when Guid.TryParse(json.GetString(), out Guid id) =>
@@ -92,6 +99,14 @@ internal sealed class HintConverter
         return Converted.Create(null, type, null, items);
     }
 
+    private void Spend(long steps)
+    {
+        if ((_steps += steps) > MaxSteps) throw new ArgumentException(TooComplex);
+    }
+
+    private static int StepsToRead(JsonElement json) =>
+        JsonMarshal.GetRawUtf8Value(json).Length / (json.ValueKind == JsonValueKind.String ? 32 : 4);
+
     private Value ConvertScalar(ScalarKind kind, JsonElement json) => (kind, json.ValueKind) switch
     {
         (ScalarKind.Any, _) or (ScalarKind.None, JsonValueKind.Null) or (ScalarKind.String, JsonValueKind.String)
@@ -126,13 +141,14 @@ internal sealed class HintConverter
         catch (ProgramError)
         {
             // The form is right, but there is no such date or time.
+            Spend(ExceptionSteps);
             return default;
         }
     }
 
     private bool IsEqual(object? constant, JsonElement json)
     {
-        _steps++;
+        Spend(1 + StepsToRead(json));
         return (constant, json.ValueKind) switch
         {
             (null, JsonValueKind.Null) or (true, JsonValueKind.True) or (false, JsonValueKind.False) => true,
@@ -176,6 +192,7 @@ internal sealed class HintConverter
         List<Converted> items = [];
         foreach (JsonProperty member in json.EnumerateObject())
         {
+            Spend(JsonMarshal.GetRawUtf8PropertyName(member).Length / 16);
             if (ConvertKey(mapping.Key, member.Name) is not { } key) return Fail(member.Name, () => $"is not a valid key: it must be {Expected(mapping.Key)}");
             if (Convert(mapping.Value, member.Value) is not { } value) return Within(member.Name);
             items.AddRange(key, value);
@@ -187,6 +204,7 @@ internal sealed class HintConverter
     private Converted? ConvertKey(TypeHint hint, string key)
     {
         if (hint is TypeHint.Scalar(ScalarKind.Any or ScalarKind.String)) return new Converted(key);
+        Spend(DocumentSteps);
         return Convert(hint, JsonSerializer.SerializeToElement(key, Naming.Default))
             ?? (long.TryParse(key, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number)
                 ? Convert(hint, JsonSerializer.SerializeToElement(number, Naming.Default)) : null);
@@ -198,13 +216,12 @@ internal sealed class HintConverter
         foreach (JsonProperty member in json.EnumerateObject())
         {
             string name = member.Name;
-            _steps += type.Fields.Length / 16;
+            Spend((type.Fields.Length + name.Length) / 16);
             if (type.Fields.FirstOrDefault(field => field.Name == name) is not { } known)
                 return Fail(name, () => $"is not a field of {type.Name}, which has {Join(type.Fields.Select(field => field.Name), ", ")}");
             if (Convert(known.Type, member.Value) is not { } value) return Within(name);
             given[name] = value;
         }
-        _steps += type.Fields.Length / 16;
         if (type.Fields.FirstOrDefault(field => field.IsRequired && !given.ContainsKey(field.Name)) is { } missing)
             return Fail(missing.Name, () => $"is missing; {type.Name} requires it");
         return type.Kind == ClassKind.TypedDict
@@ -254,7 +271,7 @@ internal sealed class HintConverter
         TypeHint.Collection => "an array",
         TypeHint.Tuple tuple => $"an array of {tuple.Items.Length} items",
         TypeHint.Union union => Join(union.Options.Select(Expected), " or "),
-        TypeHint.Literal literal => $"one of {Join(literal.Values.Select(value => JsonSerializer.Serialize(value, Naming.Default)), ", ")}",
+        TypeHint.Literal literal => $"one of {Join(literal.Values.Select(value => JsonSerializer.Serialize(value is string text ? Shorten(text) : value, Naming.Default)), ", ")}",
         TypeHint.Class { Definition: { Kind: ClassKind.Enum } type } => Expected(type.Values),
         TypeHint.Class { Definition: var type } => $"an object with the fields of {type.Name}",
         _ => "an object",

@@ -13,6 +13,7 @@ internal sealed partial class SignatureReader
     // The source is untrusted: aliases can be cyclic or expand exponentially. A hint beyond these limits accepts anything.
     private const int MaxDepth = 32;
     private const int MaxSteps = 200_000;
+    private const int CharactersPerStep = 16;
 
     private static readonly FrozenDictionary<string, ScalarKind> Scalars = new Dictionary<string, ScalarKind>
     {
@@ -73,10 +74,14 @@ internal sealed partial class SignatureReader
 
     private bool IsExhausted(int depth) => depth > MaxDepth || ++_steps > MaxSteps;
 
+    /// <summary>Counts a string that is parsed or written again for each use of its alias or base class.</summary>
+    /// <returns>Whether the steps suffice.</returns>
+    private bool TryCount(object? constant) => constant is not string text || _steps <= MaxSteps && (_steps += text.Length / CharactersPerStep) <= MaxSteps;
+
     private TypeHint Read(ModuleNames module, Expression? hint, int depth) => IsExhausted(depth++) ? TypeHint.Any : hint switch
     {
         Expression.Constant { Value: null } => TypeHint.None,
-        Expression.Constant { Value: string { Length: < 1000 } text } => Read(module, ParseQuoted(text), depth),
+        Expression.Constant { Value: string { Length: < 1000 } text } => TryCount(text) ? Read(module, ParseQuoted(text), depth) : TypeHint.Any,
         Expression.Binary(var left, "|", var right, _) => UnionOf([Read(module, left, depth), Read(module, right, depth)]),
         Expression.Subscript generic => Read(
             module, Resolve(module, generic.Value, depth), generic.Index is Expression.Tuple tuple ? tuple.Items : [generic.Index], depth),
@@ -130,7 +135,7 @@ internal sealed partial class SignatureReader
     {
         var values = new object?[expressions.Count];
         for (int index = 0; index < values.Length; index++)
-            if (IsExhausted(0) || !TryGetConstant(expressions[index], out values[index])) return TypeHint.Any;
+            if (IsExhausted(0) || !TryGetConstant(expressions[index], out values[index]) || !TryCount(values[index])) return TypeHint.Any;
         return values.Length == 0 ? TypeHint.Any : new TypeHint.Literal([.. values]);
     }
 
@@ -209,7 +214,9 @@ internal sealed partial class SignatureReader
     /// <param name="imported">Receives the names of the other base classes.</param>
     private void CollectBases(Symbol.Defined type, List<Symbol.Defined> lineage, HashSet<string?> imported, int depth)
     {
-        foreach (Argument parent in ((Statement.Class)type.Statement).Arguments.Where(one => one.Kind == ArgumentKind.Positional).Reverse())
+        ImmutableArray<Argument> arguments = ((Statement.Class)type.Statement).Arguments;
+        _steps += arguments.Length / 16;
+        foreach (Argument parent in arguments.Where(one => one.Kind == ArgumentKind.Positional).Reverse())
         {
             if (Resolve(type.Module, HeadOf(parent.Value), depth) is Symbol.Defined { Statement: Statement.Class } own)
                 CollectBases(own, lineage, imported, depth + 1);
@@ -227,7 +234,7 @@ internal sealed partial class SignatureReader
         foreach ((ModuleNames module, Statement statement) in lineage)
         {
             var type = (Statement.Class)statement;
-            if (_steps > MaxSteps) break;
+            if ((_steps += (type.Body.Length + type.Arguments.Length) / 16) > MaxSteps) break;
             if (kind == ClassKind.Dataclass && !IsDataclass(module, type)) continue;
             bool isTotal = !IsFalse(type.Arguments, "total");
             foreach (Statement.Annotation member in type.Body.OfType<Statement.Annotation>())
@@ -237,10 +244,12 @@ internal sealed partial class SignatureReader
                 Expression? value = member.Value;
                 if (value is Expression.Call call && NameOf(module, call, 0) is "dataclasses.field" or "field")
                 {
+                    _steps += call.Arguments.Length / 16;
                     if (IsFalse(call.Arguments, "init")) continue;
                     value = call.Arguments.FirstOrDefault(argument => argument.Name is "default" or "default_factory")?.Value;
                 }
                 Field field = FieldOf(name, Read(module, member.Type, 0), value);
+                if (!TryCount(field.Default)) field = field with { Default = null };
                 fields[name] = kind == ClassKind.TypedDict ? field with { IsRequired = isTotal ? qualifier != "NotRequired" : qualifier == "Required" } : field;
             }
         }

@@ -8,6 +8,9 @@ internal sealed partial class Lexer
     /// <summary>The maximum nesting of f-strings, as in Python.</summary>
     public const int MaxFormats = 150;
 
+    /// <summary>Longer than any <c>\N{…}</c> that names a character.</summary>
+    private const int MaxNamedEscape = 128;
+
     private readonly Stack<Quotes> _formats = new();
 
     /// <summary>Whether an f-string is unterminated, which also ends the enclosing ones.</summary>
@@ -66,6 +69,8 @@ internal sealed partial class Lexer
 
     private void ReportBrokenLine(Quotes quotes, string message)
     {
+        // What follows the first line is read again.
+        _errors.Source.Spend((_at - quotes.Start) / 16);
         _at = quotes.Start;
         if (quotes.Count == 1) SkipBrokenLine();
         else _at = _text.Length;
@@ -148,7 +153,7 @@ internal sealed partial class Lexer
     private void TakeEscape(Quotes quotes, System.Text.StringBuilder content)
     {
         bool named = !quotes.Raw && _text.AsSpan(_at).StartsWith("\\N{");
-        int end = named ? _text.IndexOf('}', _at) : -1;
+        int end = named ? _text.IndexOf('}', _at, Math.Min(MaxNamedEscape, _text.Length - _at)) : -1;
         if (end < 0) end = Math.Min(_at + 1, _text.Length);
         content.Append(_text, _at, end - _at);
         _at = end;

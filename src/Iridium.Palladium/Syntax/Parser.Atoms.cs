@@ -8,6 +8,7 @@ internal sealed partial class Parser
 {
     private Expression ParseAtom()
     {
+        _errors.Source.CheckStack();
         Token token = Current;
         switch (token.Kind)
         {

@@ -174,12 +174,17 @@ internal sealed partial class Parser
 
     private Expression ParseInversion()
     {
+        int outer = Open();
         int first = _at;
-        while (Take("not")) Grow();
+        while (At("not")) _at++;
         int last = _at;
         Expression expression = ParseComparison();
         for (int at = last - 1; at >= first && !_failed; at--)
+        {
             expression = new Expression.Unary("not", expression, From(_tokens[at].Span.Start));
+            Grow();
+        }
+        Close(outer);
         return expression;
     }
 
@@ -238,15 +243,14 @@ internal sealed partial class Parser
     private Expression ParseUnary()
     {
         int first = _at;
-        while (Current.Text is "-" or "+" or "~")
-        {
-            Grow();
-            _at++;
-        }
+        while (Current.Text is "-" or "+" or "~") _at++;
         int last = _at;
         Expression operand = ParsePower();
         for (int at = last - 1; at >= first && !_failed; at--)
+        {
             operand = new Expression.Unary(_tokens[at].Text, operand, From(_tokens[at].Span.Start));
+            Grow();
+        }
         return operand;
     }
 

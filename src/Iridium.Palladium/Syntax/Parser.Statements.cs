@@ -9,6 +9,13 @@ internal sealed partial class Parser
     /// <summary>One logical line, or one statement with its blocks.</summary>
     private void ParseStatements(ImmutableArray<Statement>.Builder body)
     {
+        // The lexer limits indentation, but skipping a wrong line can drop a Dedent. That line already has its error.
+        if (_statements > Lexer.MaxIndents)
+        {
+            _at = _tokens.Length - 1;
+            return;
+        }
+        _statements++;
         bool headerFailed = _failed;
         _failed = false;
         int before = _at;
@@ -21,6 +28,7 @@ internal sealed partial class Parser
         else ParseLine(body);
         // Always consume a token, so that the loop makes progress after an error.
         if (_at == before) _at++;
+        _statements--;
     }
 
     /// <summary>Parses an unexpectedly indented block so that its errors are found too.</summary>

@@ -91,7 +91,12 @@ internal sealed partial class Parser
         if (!StartsExpression() && !At("yield")) Fail(ErrorMessages.FormatExpectsExpression);
         Expression value = ParseYieldOrExpressions();
         bool equals = Take("=");
-        if (equals) AddText(parts, _text[body..Math.Max(body, Start)], From(start));
+        if (equals)
+        {
+            // The text includes that of nested fields, which can have copies of their own.
+            _errors.Source.Spend(Math.Max(0, Start - body) / 8);
+            AddText(parts, _text[body..Math.Max(body, Start)], From(start));
+        }
         if (Current.Text is not ("!" or ":" or "}"))
             Fail(equals ? ErrorMessages.FormatExpectsAfterEquals : ErrorMessages.FormatExpectsAny);
         char conversion = Take("!") ? ParseConversion() : '\0';

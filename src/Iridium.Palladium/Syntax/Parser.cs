@@ -10,8 +10,8 @@ namespace Iridium.Palladium.Syntax;
 internal sealed partial class Parser
 {
     /// <summary>
-    /// The maximum recursion depth, enough for 200 brackets with some margin. This many levels must fit in the smallest
-    /// native stack, 512 KiB.
+    /// The maximum recursion depth, enough for 200 brackets with some margin. On a stack of less than a megabyte,
+    /// <see cref="CompileBudget"/> can end the compilation first.
     /// </summary>
     public const int MaxNesting = 240;
 
@@ -32,6 +32,9 @@ internal sealed partial class Parser
     private bool _failed;
 
     private int _nesting;
+
+    /// <summary>The number of statements around the current token.</summary>
+    private int _statements;
 
     /// <summary>The height of the tallest expression parsed since the innermost <see cref="Enter"/>.</summary>
     private int _height;
@@ -93,7 +96,12 @@ internal sealed partial class Parser
 
     private void Fail(Span span, string message, SourceErrorKind kind = SourceErrorKind.SyntaxError)
     {
-        if (_failed) return;
+        if (_failed)
+        {
+            // After `if a: <error>`, the statement's next clause is parsed in this state. The limits must end that line too.
+            if (Current.Kind is not (TokenKind.Indent or TokenKind.Dedent)) SkipLine();
+            return;
+        }
         _failed = true;
         Token found = Current;
         if (FindBroken() is not { } broken) _errors.Add(kind, span, message);
@@ -105,6 +113,11 @@ internal sealed partial class Parser
             if (reached) _errors.Add(bracket, ErrorMessages.NeverClosed(_text[bracket.Start]));
             else _errors.Add(kind, span, message);
         }
+        SkipLine();
+    }
+
+    private void SkipLine()
+    {
         while (Current.Kind is not (TokenKind.Newline or TokenKind.End)) _at++;
     }
 

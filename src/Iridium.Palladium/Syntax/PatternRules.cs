@@ -84,6 +84,8 @@ internal static class PatternRules
             errors.Add(or.Span, ErrorMessages.DifferentBindings);
             break;
         }
+        // Each enclosing alternative handles these names again.
+        errors.Source.Spend(first!.Sum(name => 16 + name.Length) / 32);
         foreach (string name in first!) Bind(name, or, names, errors);
     }
 }

@@ -30,7 +30,7 @@ internal static class NameSuggestion
             return owner.IsBound && Suggestion.For(name, Visible(machine.NamesOf(owner), name)) is { } member ? $". Did you mean: '{member}'?" : "";
         }
         if (!exception.Class.IsSubclassOf(Classes.Of(ErrorKind.NameError))) return "";
-        if (near.Get("self").Ref is InstanceObject self && (self.GetAttribute(name).IsBound || machine.FindMember(self.Class, name).IsBound))
+        if (near.Get("self").Ref is InstanceObject self && HasAttribute(machine, self, name))
             return $". Did you mean: 'self.{name}'?";
         IEnumerable<string> known = Keys(near).Concat(machine.VariableNamesOf(machine.ModuleOf("__main__")!)).Concat(machine.Library.BuiltIns.Keys);
         string? meant = Suggestion.For(name, known.Where(one => !one.StartsWith('_')).Distinct());
@@ -42,6 +42,12 @@ internal static class NameSuggestion
             (_, false) => $". Did you mean: '{meant}'?",
             _ => $". Did you mean: '{meant}'? Or did you forget to import '{name}'?",
         };
+    }
+
+    private static bool HasAttribute(ValueMachine machine, InstanceObject self, string name)
+    {
+        // A search of many classes has a price, which the program must not pay.
+        using (machine.Inspect(Meter.Unlimited())) return self.GetAttribute(name).IsBound || machine.FindMember(self.Class, name).IsBound;
     }
 
     private static IEnumerable<string> Visible(Value[] names, string wanted) =>

@@ -1,3 +1,4 @@
+using Iridium.Palladium.Exchange;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Values;
 
@@ -24,10 +25,10 @@ public sealed record PythonLocation(string File, int Line, int Depth, string Sou
         ValueMachine values = machine.Values!;
         int library = values.CallsOf(default).TakeWhile(
             call => values.Program.Modules[values.Program.Functions[call.Function].Code.Module].IsLibrary).Count();
-        var variables = library < values.Depth ? Named(values.LocalsOf(values.Depth - library, Meter.Unlimited())) : [];
+        var variables = library < values.Depth ? Named(values.LocalsOf(values.Depth - library, HostMeter.Create())) : [];
         if (withGlobals)
         {
-            variables = variables.UnionBy(Named(values.GlobalsOf(values.MainModule, Meter.Unlimited())), one => one.Name)
+            variables = variables.UnionBy(Named(values.GlobalsOf(values.MainModule, HostMeter.Create())), one => one.Name)
                 .Where(one => one.Value.Ref is not (FunctionObject or NativeFunction or ClassObject or ModuleObject));
         }
         return variables.Select(one => (one.Name, ValuePreview.Of(values, one.Value)));

@@ -1,20 +1,27 @@
 using System.Text;
+using Iridium.Palladium.Exchange;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tracebacks;
 
 /// <summary>A frame that an exception passed through.</summary>
-/// <param name="File">The module's file.</param>
+/// <param name="Module">The module of its function.</param>
 /// <param name="Position">The source range that was executing.</param>
-/// <param name="Source">The source line, if the image includes it.</param>
-/// <param name="Code">The source text in that range.</param>
 /// <param name="Values">The variables that the range mentions, formatted as <c> order = {…}</c>.</param>
-internal sealed record TracedCall(string File, CodePosition Position, string Source, string Code, string Values)
+internal sealed record TracedCall(ModuleCode Module, CodePosition Position, string Values)
 {
     private const int MaxValues = 5;
 
     /// <summary>No fuel pays for a traceback, so only the start of a long range is looked at.</summary>
     private const int MaxCodeLength = 1000;
+
+    public string File => Module.File;
+
+    /// <summary>The source line, if the image includes it.</summary>
+    public string Source => Module.LineOf(Position.Line);
+
+    /// <summary>It is computed on demand, because a traceback shows few of its thousands of frames.</summary>
+    public string FirstLineOfCode => CodeAt(Module, Position, lastLine: Math.Min(Position.Line, Position.EndLine));
 
     public bool IsSameLocation(TracedCall other) => (File, Position) == (other.File, other.Position);
 
@@ -35,21 +42,20 @@ internal sealed record TracedCall(string File, CodePosition Position, string Sou
             ModuleCode module = machine.Program.SourceOf(body.Code);
             if (module.IsLibrary) continue;
             CodePosition position = body.PositionOf(instruction);
-            string code = CodeAt(module, position);
             // The last entry is the outermost frame that still exists.
             int depth = count - index;
-            string values = isFirst && isLast && depth <= machine.Depth ? ValuesIn(machine, body.Code, depth, code) : "";
-            yield return new TracedCall(module.File, position, module.LineOf(position.Line), code, values);
+            string values = isFirst && isLast && depth <= machine.Depth ? ValuesIn(machine, body.Code, depth, CodeAt(module, position, position.EndLine)) : "";
+            yield return new TracedCall(module, position, values);
             isFirst = false;
         }
     }
 
-    private static string CodeAt(ModuleCode module, CodePosition position)
+    private static string CodeAt(ModuleCode module, CodePosition position, int lastLine)
     {
         string first = module.LineOf(position.Line);
         int start = Math.Clamp(position.Column - 1, 0, first.Length);
         var code = new StringBuilder();
-        for (int line = position.Line; line <= position.EndLine && code.Length < MaxCodeLength; line++, start = 0)
+        for (int line = position.Line; line <= lastLine && code.Length < MaxCodeLength; line++, start = 0)
         {
             string text = module.LineOf(line);
             int end = line == position.EndLine ? Math.Clamp(position.EndColumn - 1, start, text.Length) : text.Length;
@@ -61,7 +67,7 @@ internal sealed record TracedCall(string File, CodePosition Position, string Sou
 
     private static string ValuesIn(ValueMachine machine, FunctionCode function, int depth, string code)
     {
-        DictObject locals = machine.LocalsOf(depth, Meter.Unlimited());
+        DictObject locals = machine.LocalsOf(depth, HostMeter.Create());
         var text = new StringBuilder();
         int shown = 0;
         foreach ((string name, string? attribute) in NamesInCode.Of(code))

@@ -10,6 +10,12 @@ namespace Iridium.Vm.Execution;
 /// </remarks>
 public interface IBackstop
 {
+    /// <summary>
+    /// The bytes that the machine's slices have really allocated, up to the latest <see cref="Check"/>. When they far exceed the charges, the VM
+    /// measures what the program keeps, and throws <see cref="HostFailureException"/> if that is far above the memory limit.
+    /// </summary>
+    long AllocatedBytes { get; }
+
     /// <summary>Called before the first instruction of a slice.</summary>
     void BeginSlice();
 

@@ -72,6 +72,7 @@ internal static class Classes
         return type;
     }
 
+    [Bounded("It builds a static table.")]
     private static ClassObject[] MakeErrors()
     {
         var classes = new ClassObject[Enum.GetValues<ErrorKind>().Length];

@@ -30,6 +30,7 @@ internal sealed class CodePoints(Meter meter)
     private string? _lastSimple, _earlierSimple;
 
     /// <summary>Whether every code point in the string is a single UTF-16 code unit. It costs no fuel.</summary>
+    [Bounded("It scans at most Long code units, except once for each longer string, whose creation has paid for that.")]
     public bool IsSimple(string text)
     {
         if (text.Length <= 16) return !HasSurrogates(text);
@@ -39,6 +40,7 @@ internal sealed class CodePoints(Meter meter)
         return isSimple;
     }
 
+    [ChargedByCaller("The length of the text.")]
     public static bool HasSurrogates(ReadOnlySpan<char> text) => text.IndexOfAnyInRange('\uD800', '\uDFFF') >= 0;
 
     /// <summary>Returns the number of code points, like <c>len</c>.</summary>
@@ -76,6 +78,7 @@ internal sealed class CodePoints(Meter meter)
     }
 
     /// <summary>Returns the code point at an offset as a string.</summary>
+    [Bounded("The result is one code point.")]
     public static string At(string text, int offset) =>
         IsPair(text, offset) ? text.Substring(offset, 2) : Of(text[offset]);
 
@@ -90,6 +93,7 @@ internal sealed class CodePoints(Meter meter)
     public static bool IsPair(ReadOnlySpan<char> text, int offset) =>
         char.IsHighSurrogate(text[offset]) && offset + 1 < text.Length && char.IsLowSurrogate(text[offset + 1]);
 
+    [Bounded("It builds a static table.")]
     private static string[] MakeLatin()
     {
         string[] texts = new string[256];
@@ -97,6 +101,7 @@ internal sealed class CodePoints(Meter meter)
         return texts;
     }
 
+    [Bounded("Callers pass a string of at most Long code units, or one block of a longer one.")]
     private static int CountPairs(ReadOnlySpan<char> text)
     {
         int pairs = 0;
@@ -128,6 +133,7 @@ internal sealed class CodePoints(Meter meter)
 
     private static Known Find(string text) => LongStrings.GetValue(text, Search);
 
+    [ChargedByCaller("The length of the string, once in its lifetime.")]
     private static Known Search(string text)
     {
         int[]? marks = HasSurrogates(text) ? Mark(text) : null;
@@ -138,6 +144,7 @@ internal sealed class CodePoints(Meter meter)
     }
 
     /// <summary>Counts the code points that begin before each block.</summary>
+    [ChargedByCaller("The length of the string.")]
     private static int[] Mark(string text)
     {
         int[] marks = new int[(text.Length + Block - 1) / Block];

@@ -19,6 +19,7 @@ internal sealed class ContentCache
     private readonly ConditionalWeakTable<object, Facts> _facts = [];
 
     /// <summary>Hashes a string or a <see cref="BytesObject"/>, given its content.</summary>
+    [Prepaid("A program has two seeds, and creating a long value has paid for hashing it once with each.")]
     public static long Hash(Meter meter, object owner, ReadOnlySpan<byte> content, int seed)
     {
         meter.Work(Math.Min(content.Length, MaxUncachedBytes) / 128);
@@ -37,20 +38,24 @@ internal sealed class ContentCache
 
     /// <summary>Returns a number that has the same lowest bits in two's complement, and is not many times longer than they are.</summary>
     /// <remarks>.NET has no way to read part of an integer's digits.</remarks>
-    public static BigInteger LowPart(Meter meter, BigIntegerObject number, long bits)
-    {
-        while (number.Size > MaxUncachedBytes && BigInteger.Abs(number.Number).GetBitLength() / PartDivisor is var kept && kept >= bits)
-            number = FactsOf(meter, number).LowPart ??= new BigIntegerObject(number.Number & ((BigInteger.One << (int)kept) - 1));
-        return number.Number;
-    }
+    public static BigInteger LowPart(Meter meter, BigIntegerObject number, long bits) => FindLowPart(meter, number, bits).Number;
 
     /// <summary>Returns a number and a count whose right shift has the same result, where the number is not many times longer than that.</summary>
+    [Amortized("Each part is computed once, and creating the number has paid for that.")]
     public static (BigInteger Number, BigInteger Count) HighPart(Meter meter, BigIntegerObject number, BigInteger count)
     {
         while (number.Size > MaxUncachedBytes && BigInteger.Abs(number.Number).GetBitLength() is var bits && bits - bits / PartDivisor is var dropped
             && count >= dropped && count <= bits)
             (number, count) = (FactsOf(meter, number).HighPart ??= new BigIntegerObject(number.Number >> (int)dropped), count - dropped);
         return (number.Number, count);
+    }
+
+    [Amortized("Each part is computed once, and creating the number has paid for that.")]
+    private static BigIntegerObject FindLowPart(Meter meter, BigIntegerObject number, long bits)
+    {
+        while (number.Size > MaxUncachedBytes && BigInteger.Abs(number.Number).GetBitLength() / PartDivisor is var kept && kept >= bits)
+            number = FactsOf(meter, number).LowPart ??= new BigIntegerObject(number.Number & ((BigInteger.One << (int)kept) - 1));
+        return number;
     }
 
     private static Facts FactsOf(Meter meter, object owner) => (meter.Contents ??= new())._facts.GetOrCreateValue(owner);

@@ -28,11 +28,13 @@ internal enum FunctionKind : byte
 /// </remarks>
 internal sealed record FunctionCode
 {
+    [Bounded("The lexer limits the length of a name.")]
     public required string Name { get; init; }
 
     /// <summary>
     /// The name including enclosing functions and classes, such as <c>Shop.total.&lt;locals&gt;.add</c>.
     /// </summary>
+    [Bounded("The compiler shortens a long one.")]
     public required string QualifiedName { get; init; }
 
     /// <summary>The index of the module that defines the function.</summary>
@@ -44,6 +46,7 @@ internal sealed record FunctionCode
     public required int Registers { get; init; }
 
     /// <summary>The parameter names in register order. <c>*args</c> and <c>**kwargs</c> have no stars.</summary>
+    [Bounded("Each has one of at most 255 registers.")]
     public ImmutableArray<string> Parameters { get; init; } = [];
 
     /// <summary>The number of positional-only parameters, which precede <c>/</c>.</summary>
@@ -57,6 +60,7 @@ internal sealed record FunctionCode
     public bool TakesKeywords { get; init; }
 
     /// <summary>The registers of the enclosing function that hold the cells that this function captures.</summary>
+    [Bounded("Each has one of at most 255 registers.")]
     public ImmutableArray<byte> Captures { get; init; } = [];
 
     /// <summary>The name and register of each variable, for tracebacks and debuggers.</summary>

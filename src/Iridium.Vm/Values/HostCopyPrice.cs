@@ -1,48 +1,145 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace Iridium.Vm.Values;
 
 /// <summary>Charges for the copy that the host makes of the arguments of a host function. Shared parts are copied each time they occur.</summary>
-internal static class HostCopyPrice
+/// <remarks>
+/// A walk ends at a value that is too deep, as the copy does. It must therefore not end in a part that the copy leaves out, or all that
+/// follows would be free. A host either serializes the arguments whole, or converts their public parts, so there is a walk for each.
+/// </remarks>
+internal sealed class HostCopyPrice : IFieldVisitor
 {
     private const int CallFuel = 100;
     private const int ValueFuel = 4;
 
-    /// <summary>Deeper than any host copies. The host rejects such a value, so its copy ends where this walk does.</summary>
-    private const int MaxDepth = 80;
+    /// <summary>Deeper than any host copies: 64 levels, each of which can be the value of an enum's member.</summary>
+    private const int MaxDepth = 140;
 
-    public static void Charge(Meter meter, Value request)
+    /// <summary>The deepest level of a request at which a value is a whole argument.</summary>
+    private const int ArgumentDepth = 4;
+
+    private readonly Meter _meter;
+    private readonly ILibrary _library;
+    private bool _isConversion;
+    private bool _isTooDeep;
+    private int _depth;
+
+    private HostCopyPrice(Meter meter, ILibrary library) => (_meter, _library) = (meter, library);
+
+    public bool IsReading => false;
+
+    public static void Charge(Meter meter, ILibrary library, Value request)
     {
         meter.Work(CallFuel);
-        TryCharge(meter, request, 0);
+        var price = new HostCopyPrice(meter, library);
+        price.Charge(request);
+        if (!price._isTooDeep) return;
+        (price._isConversion, price._isTooDeep) = (true, false);
+        price.Charge(request);
     }
 
-    private static bool TryCharge(Meter meter, Value value, int depth)
+    private void Charge(Value value)
     {
-        if (depth++ == MaxDepth) return false;
-        long bytes = value.Ref is string text ? 2L * text.Length : (value.Ref as HeapObject)?.Size ?? 0;
-        meter.Work(ValueFuel + bytes / (value.Ref is BigIntegerObject ? 1 : value.Ref is LibraryObject ? 2 : 8));
+        if (_isTooDeep |= _depth == MaxDepth) return;
+        long bytes = value.Ref is string text ? 2L * text.Length : value.Object?.Size ?? 0;
+        _meter.Work(ValueFuel + bytes / (value.Ref is BigIntegerObject ? 1 : value.Ref is LibraryObject ? 2 : 8));
+        _depth++;
         switch (value.Ref)
         {
-            case ListObject list: return TryChargeAll(meter, list.Items, depth);
-            case TupleObject tuple: return TryChargeAll(meter, tuple.Items, depth);
-            case InstanceObject instance:
-                return TryCharge(meter, instance.Payload, depth) && TryChargeAll(meter, instance.Slots, depth - (instance.Shape.IsOpen ? 1 : 0));
-            case LibraryObject item: return TryChargeAll(meter, item.CopiedItems(meter), depth);
-            case HashTable table:
-                for (int index = table.Start; index < table.End; index++)
-                {
-                    if (!table.IsAt(index)) continue;
-                    if (!TryCharge(meter, table.KeyAt(index), depth)) return false;
-                    if (table is DictObject dict && !TryCharge(meter, dict.ItemAt(index), depth)) return false;
-                }
-                return true;
-            default: return true;
+            case ListObject list: ChargeAll(list.Items); break;
+            case TupleObject tuple: ChargeAll(tuple.Items); break;
+            case InstanceObject instance: ChargeInstance(instance); break;
+            case HashTable table: ChargeEntries(table); break;
+            case LibraryObject item: ChargeFields(item); break;
+        }
+        // Arguments are converted in the order of the parameters, which need not be that of the keywords.
+        if (--_depth <= ArgumentDepth && _isConversion) _isTooDeep = false;
+    }
+
+    private void ChargeAll(ReadOnlySpan<Value> items)
+    {
+        for (int index = 0; index < items.Length && !_isTooDeep; index++) Charge(items[index]);
+    }
+
+    private void ChargeEntries(HashTable table)
+    {
+        for (int index = table.Start; index < table.End && !_isTooDeep; index++)
+        {
+            if (!table.IsAt(index)) continue;
+            Charge(table.KeyAt(index));
+            if (table is DictObject dict) Charge(dict.ItemAt(index));
         }
     }
 
-    private static bool TryChargeAll(Meter meter, ReadOnlySpan<Value> items, int depth)
+    private void ChargeInstance(InstanceObject instance)
     {
-        foreach (Value item in items)
-            if (!TryCharge(meter, item, depth)) return false;
-        return true;
+        _meter.Work(instance.Class.Name.Length / 16);
+        Value content = instance.GetAttribute("_value_");
+        if (content.IsBound || instance.Payload.IsBound)
+        {
+            _meter.Work((instance.GetAttribute("_name_").String?.Length ?? 0) / 4);
+            ChargeAll([instance.Payload, content]);
+            // A key is converted by its payload alone.
+            if (instance.Payload.IsBound && _isConversion) _isTooDeep = false;
+        }
+        else if (instance.Attributes is { } attributes)
+        {
+            _meter.Work(attributes.Size / 8);
+            for (int index = attributes.Start; index < attributes.End && !_isTooDeep; index++)
+                if (attributes.IsAt(index) && attributes.KeyAt(index).String is { } name) ChargeAttribute(name, attributes.ItemAt(index));
+        }
+        else
+        {
+            string[] names = instance.Shape.Names;
+            for (int slot = 0; slot < names.Length && !_isTooDeep; slot++) ChargeAttribute(names[slot], instance.Slots[slot]);
+        }
+    }
+
+    private void ChargeAttribute(string name, Value value)
+    {
+        _meter.Work(name.Length / 16);
+        if (!_isConversion || name is not ['_', ..]) Charge(value);
+    }
+
+    private void ChargeFields(LibraryObject item)
+    {
+        _meter.Loop(item.Class.Mro.Length);
+        if (_library.IsData(item.Class.Layout)) item.VisitFields(this);
+        // A conversion leaves out the fields of most library objects.
+        if (_isConversion) _isTooDeep = false;
+    }
+
+    public int ValidateLength(int length, int used) => length;
+
+    public void Visit(ref Value field) => Charge(field);
+
+    public void Visit(ref long field)
+    {
+    }
+
+    public void Visit(ref int field)
+    {
+    }
+
+    public void Visit(ref double field)
+    {
+    }
+
+    public void Visit(ref bool field)
+    {
+    }
+
+    public void Visit([NotNullIfNotNull(nameof(field))] ref string? field) => _meter.Work((field?.Length ?? 0) / 4);
+
+    public void Visit([NotNullIfNotNull(nameof(field))] ref byte[]? field) => _meter.Work((field?.Length ?? 0) / 8);
+
+    public void Visit([NotNullIfNotNull(nameof(field))] ref Value[]? field) => ChargeAll(field);
+
+    public void Visit(ref Value[] field, int used) => ChargeAll(field.AsSpan(0, used));
+
+    public void Visit<T>([NotNullIfNotNull(nameof(field))] ref T? field)
+        where T : HeapObject
+    {
+        if (field is not null) Charge((Value)field);
     }
 }

@@ -54,6 +54,7 @@ internal interface IFieldVisitor
     void Visit(ref Value[] field, int used);
 
     /// <summary>An array of integers, stored as its bytes.</summary>
+    [ChargedByCaller("The size of the array, which is copied only for a snapshot.")]
     sealed void VisitNumbers<T>(ref T[] field)
         where T : unmanaged
     {

@@ -23,6 +23,9 @@ public interface ILibrary
     /// <summary>Whether a library module of that name would be for the library's own use, and hidden from programs.</summary>
     internal bool IsInternalModule(string name) => Intrinsics.IsHidden(name);
 
+    /// <summary>Whether a host can copy the objects of a library type, with all their fields.</summary>
+    internal bool IsData(ClassObject type) => false;
+
     /// <summary>
     /// Returns a note to append to an AttributeError if CPython has the attribute but the library does not; otherwise
     /// null.

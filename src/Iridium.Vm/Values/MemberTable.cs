@@ -12,6 +12,7 @@ internal sealed class MemberTable : IEnumerable<KeyValuePair<string, Value>>
 
     public IReadOnlyDictionary<string, Value> Members => _members;
 
+    [Bounded("It builds the library's static tables.")]
     public void Add(string name, Value value)
     {
         if (value.Ref is HeapObject item) item.Mark = HeapObject.Shared;
@@ -19,6 +20,7 @@ internal sealed class MemberTable : IEnumerable<KeyValuePair<string, Value>>
     }
 
     /// <summary>Adds a function. See <see cref="NativeFunction"/> for the parameter syntax.</summary>
+    [Bounded("It builds the library's static tables.")]
     public void Add(string name, string parameters, Native code) =>
         _members.Add(LibraryStrings.Share(name), new NativeFunction(name, parameters, code));
 

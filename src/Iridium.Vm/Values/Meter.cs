@@ -108,6 +108,9 @@ public sealed class Meter
     /// <summary>Consults the host's <see cref="IBackstop"/>, if there is one.</summary>
     internal Action? CheckBackstop { get; set; }
 
+    /// <summary>The part of the backstop that looks for memory which is kept without a charge.</summary>
+    internal RetentionAudit Audit;
+
     /// <summary>Clears <see cref="Debt"/>, and returns what it was.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal long TakeDebt()
@@ -420,6 +423,7 @@ public sealed class Meter
         long held = Used - _before;
         _before = Recount();
         Used = _before + held;
+        Audit.Reset();
         // A program just below the limit is recounted repeatedly, so charge one unit of fuel per 64 bytes counted.
         Debt += _before / 64;
     }

@@ -6,7 +6,7 @@ namespace Iridium.Vm.Values;
 
 /// <summary>
 /// The primitives through which native functions allocate and scan. Each charges before it acts, and none can overflow. A request
-/// that does not fit throws a MemoryError. The library's <c>BannedSymbols.txt</c> forbids the unmetered equivalents.
+/// that does not fit throws a MemoryError. The metering analyzer rejects the unmetered equivalents.
 /// </summary>
 /// <remarks>
 /// <c>New…</c> and <c>Copy…</c> are for memory that the program may keep. <c>Scratch…</c> is for memory that is dropped before the
@@ -60,6 +60,7 @@ internal static class Metered
         public void Grow<T>(ref T[] array, long length)
         {
             meter.Reserve(SizeOf<T>(length) - SizeOf<T>(array.Length));
+            LargeGarbage.Expect(SizeOf<T>(array.Length));
             Array.Resize(ref array, (int)length);
         }
 
@@ -95,6 +96,16 @@ internal static class Metered
         {
             meter.Reserve((ulong)length > ValueMachine.MaxStringLength ? long.MaxValue : ValueMachine.StringBytes(length));
             return string.Create((int)length, state, fill);
+        }
+
+        /// <summary>Creates an interpolated string.</summary>
+        public string Interpolate(MeteredText text) => meter.NewString(text.Length, text, static (target, text) => text.CopyTo(target));
+
+        /// <summary>A temporary copy of a part of a string.</summary>
+        public string ScratchString(ReadOnlySpan<char> text)
+        {
+            meter.TakeScratch(SizeOf<char>(text.Length));
+            return text.ToString();
         }
 
         /// <summary>A temporary string with one character for each byte, for code that serves both <c>str</c> and <c>bytes</c>.</summary>

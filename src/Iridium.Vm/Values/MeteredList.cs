@@ -21,6 +21,7 @@ internal sealed class MeteredList<T>(Meter meter)
     public void AddRange(params ReadOnlySpan<T> items)
     {
         if (items.Length > _items.Length - Count) Grow(items.Length);
+        meter.Scan<T>(items.Length);
         items.CopyTo(_items.AsSpan(Count));
         Count += items.Length;
     }

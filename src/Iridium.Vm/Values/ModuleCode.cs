@@ -26,10 +26,13 @@ internal sealed record ModuleCode(string Name, string File, int Main, string? So
     /// <summary>Returns a source line by its 1-based number, or an empty string if it is not available.</summary>
     public string LineOf(int number)
     {
-        _lines ??= Source?.Split(["\r\n", "\n", "\r"], StringSplitOptions.None) ?? [];
+        _lines ??= SplitSource();
         return (uint)(number - FirstLine) < (uint)_lines.Length ? _lines[number - FirstLine] : "";
     }
 
     /// <summary>The module's variables and their slots. Set by the image reader.</summary>
     internal ImmutableArray<(string Name, int Slot)> Globals { get; init; } = [];
+
+    [Bounded("It runs once for each module of an image, whose size the compiler limits.")]
+    private string[] SplitSource() => Source?.Split(["\r\n", "\n", "\r"], StringSplitOptions.None) ?? [];
 }

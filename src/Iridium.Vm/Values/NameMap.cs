@@ -8,6 +8,7 @@ namespace Iridium.Vm.Values;
 /// which makes it several times as fast as a dictionary. Names can therefore be made to collide, so a search is short and
 /// <see cref="TryAdd"/> can reject a name.
 /// </summary>
+[Bounded("A map holds the library's names, or the 256 short ones that ClassObject.Cache admits.")]
 internal sealed class NameMap(int capacity = 8)
 {
     private const int MaxProbes = 12;

@@ -106,10 +106,11 @@ internal ref struct NativeCall
         where T : HeapObject =>
         this[index].Ref as T ?? throw Invalid(index, typeof(T));
 
+    [Bounded("It is the name of a C# type.")]
     private readonly ProgramError Invalid(int index, Type wanted) => Invalid(index, wanted.Name.Replace("Object", "").ToLowerInvariant());
 
     /// <summary>Completes the call with an exception: <c>return call.Raise(ErrorKind.ValueError, "…");</c></summary>
-    public readonly Value Raise(ErrorKind kind, string message) => Machine.Raise(kind, message);
+    public readonly Value Raise(ErrorKind kind, ErrorText message) => Machine.Raise(kind, message);
 
     public readonly Value Raise(ExceptionObject exception) => Machine.Raise(exception);
 
@@ -139,7 +140,7 @@ internal ref struct NativeCall
     /// <remarks>The host copies the arguments outside the engine, so that is charged here.</remarks>
     public readonly Value RequestFromHost(TupleObject function)
     {
-        HostCopyPrice.Charge(Meter, function);
+        HostCopyPrice.Charge(Meter, Machine.Library, function);
         return Machine.Ask(new HostRequest(HostRequestKind.Function, 0, int.MaxValue) { Call = function });
     }
 
@@ -172,8 +173,10 @@ internal ref struct NativeCall
     }
 
     /// <summary>How an error message names the type of an argument.</summary>
+    [Bounded("It is the name of a class.")]
     internal readonly string TypeNameAt(int index) => this[index].IsNone ? "None" : Classes.Of(this[index]).FullName;
 
+    [Bounded("It quotes names that the library chooses, and that of a class.")]
     private readonly ProgramError Invalid(int index, string wanted)
     {
         // A method's first argument is the receiver. The message omits the position of a sole argument, and uses a name

@@ -3,6 +3,7 @@ using System.Globalization;
 namespace Iridium.Vm.Values;
 
 /// <summary>The signature of a native function, parsed once from its parameter string.</summary>
+[Bounded("The library's source declares every signature.")]
 internal sealed record NativeParameters(
     string[] Names, Value[] Defaults, bool[] Required, int PositionalOnly, int Positional, bool TakesRest, bool TakesKeywords)
 {

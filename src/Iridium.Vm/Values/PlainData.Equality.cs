@@ -50,6 +50,7 @@ internal static partial class PlainData
     /// <summary>
     /// Returns -1, 0 or 1, or 2 if either value is NaN. The comparison is exact, even between int and float.
     /// </summary>
+    [ChargedByCaller("The size of the smaller operand, if both are large integers.")]
     internal static int CompareNumbers(Value left, Value right)
     {
         if (left.IsFloat && right.IsFloat)
@@ -72,6 +73,7 @@ internal static partial class PlainData
 
     /// <summary>Converts to the nearest float. The .NET conversion truncates instead.</summary>
     /// <exception cref="ProgramError">OverflowError: the number is too large.</exception>
+    [Bounded("It reads the digits of a number of at most 1,088 bits.")]
     public static double ToFloat(BigInteger number)
     {
         BigInteger size = BigInteger.Abs(number);
@@ -171,6 +173,7 @@ internal static partial class PlainData
     }
 
     /// <summary>Charges for comparing strings, bytes or large integers, by the length that the comparison reads.</summary>
+    [Amortized("Charged afterwards: one pass over the common prefix, whose length is the price.")]
     internal static void ChargeForComparison(Meter meter, Value left, Value right)
     {
         if (SizeOf(left) is not (>= 128 and var size)) return;

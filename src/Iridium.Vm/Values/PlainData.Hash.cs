@@ -20,9 +20,11 @@ internal static partial class PlainData
 
     /// <summary>Hashes a string. The result is deterministic for a seed and hard to predict without it.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    [ChargedByCaller("The length of the string.")]
     public static long HashString(string text, int seed) =>
         HashBytes(MemoryMarshal.AsBytes(text.AsSpan()), seed);
 
+    [ChargedByCaller("The number of bytes.")]
     public static long HashBytes(ReadOnlySpan<byte> bytes, int seed)
     {
         if (bytes.IsEmpty) return 0;
@@ -64,6 +66,7 @@ internal static partial class PlainData
         return hash == -1 ? -2 : hash;
     }
 
+    [ChargedByCaller("The size of the number.")]
     public static long HashInteger(BigInteger number) => HashInteger((long)(number % Modulus));
 
     /// <summary>Hashes an object by identity.</summary>
@@ -86,6 +89,7 @@ internal static partial class PlainData
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    [Bounded("It hashes only strings of fewer than 64 characters itself.")]
     private static bool TryHash(Meter meter, Value value, int seed, int depth, out long hash)
     {
         if (value.IsInteger) hash = HashInteger(value.Bits);

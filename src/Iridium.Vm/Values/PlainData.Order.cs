@@ -37,6 +37,7 @@ internal static partial class PlainData
         left.Ref is TupleObject tuple && right.Ref is TupleObject other ? CompareTuples(meter, tuple, other) : CompareScalars(left, right);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    [Bounded("It compares only inline numbers, and strings of fewer than 64 characters.")]
     private static int CompareScalars(Value left, Value right)
     {
         if (left.IsInteger && right.IsInteger) return left.Bits < right.Bits ? -1 : left.Bits > right.Bits ? 1 : 0;
@@ -64,6 +65,7 @@ internal static partial class PlainData
     /// <summary>
     /// Compares by code point, as Python does. An ordinal comparison would put surrogate pairs before U+E000 to U+FFFF.
     /// </summary>
+    [ChargedByCaller("The length of the common prefix.")]
     public static int CompareStrings(string left, string right)
     {
         int common = left.AsSpan().CommonPrefixLength(right);

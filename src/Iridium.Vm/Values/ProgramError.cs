@@ -9,8 +9,8 @@ public sealed class ProgramError : Exception
 {
     internal ProgramError(ExceptionObject exception) => Raised = exception;
 
-    internal ProgramError(ErrorKind kind, string message)
-        : this(new ExceptionObject(Classes.Of(kind), message))
+    internal ProgramError(ErrorKind kind, ErrorText message)
+        : this(new ExceptionObject(Classes.Of(kind), message.ToString()))
     {
     }
 

@@ -17,6 +17,7 @@ internal sealed class ReferenceSearch(long allowance)
         _budget = Math.Min(MaxBudget, _budget + allowance);
         if (_budget <= 0) return null;
         long debt = machine.Meter.Debt;
+        machine.ChargeForFrames();
         if (MemoryCounter.Finds(machine, isWanted)) return true;
         _budget -= machine.Meter.Debt - debt;
         return false;

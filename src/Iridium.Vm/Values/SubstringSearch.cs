@@ -16,6 +16,7 @@ internal static class SubstringSearch
 
     /// <summary>Returns the index of the first occurrence, or -1.</summary>
     /// <remarks>Charges for the distance to the match, so that a loop of searches costs no more than one pass.</remarks>
+    [Amortized("Charged afterwards: one linear search, whose price is the distance to the match.")]
     public static int IndexOf<T>(Meter meter, ReadOnlySpan<T> whole, ReadOnlySpan<T> part)
         where T : struct, IBinaryInteger<T>
     {
@@ -27,6 +28,7 @@ internal static class SubstringSearch
     /// <summary>A search for several units slows down where its first and last ones are frequent.</summary>
     private static void Charge(Meter meter, int distance, int partLength) => meter.Work(partLength == 1 ? distance / 64 : distance / 16);
 
+    [ChargedByCaller("The distance to the match.")]
     private static int FindLong<T>(Meter meter, ReadOnlySpan<T> whole, ReadOnlySpan<T> part)
         where T : struct, IBinaryInteger<T>
     {
@@ -50,6 +52,7 @@ internal static class SubstringSearch
     }
 
     /// <summary>Returns the index of the last occurrence, or -1.</summary>
+    [Amortized("Charged afterwards: one linear search, whose price is the distance to the match.")]
     public static int LastIndexOf<T>(Meter meter, ReadOnlySpan<T> whole, ReadOnlySpan<T> part)
         where T : struct, IBinaryInteger<T>
     {
@@ -59,6 +62,7 @@ internal static class SubstringSearch
         return index;
     }
 
+    [ChargedByCaller("The distance to the match.")]
     private static int FindLastLong<T>(Meter meter, ReadOnlySpan<T> whole, ReadOnlySpan<T> part)
         where T : struct, IBinaryInteger<T>
     {

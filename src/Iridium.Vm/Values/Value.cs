@@ -129,6 +129,7 @@ public readonly struct Value
     public static implicit operator Value(HeapObject item) => new(item, 0);
 
     /// <summary>Formats the value for a debugger. Programs use the library's formatting instead.</summary>
+    [Bounded("It truncates strings, and objects show only names and small numbers.")]
     public override string ToString() => Ref switch
     {
         null => "(unbound)",

@@ -19,6 +19,7 @@ internal static unsafe partial class ValueInterpreter
     /// <param name="fuel">The fuel for the slice.</param>
     /// <param name="effects">Receives the program's effects.</param>
     /// <param name="hot">Samples the current function and compiles hot ones.</param>
+    [Amortized("Every round spends fuel, and the slice ends when that is used up.")]
     public static RunResult Run(Machine machine, long fuel, List<VmEffect> effects, HotBodies? hot = null)
     {
         ValueMachine values = machine.Values!;
@@ -39,6 +40,7 @@ internal static unsafe partial class ValueInterpreter
                 });
             }
             values.Meter.CheckBackstop?.Invoke();
+            if (machine.Backstop is { } backstop) values.Meter.Audit.Check(values, backstop);
             if (values.Meter.Used > LargeGarbage.MinProgramBytes) LargeGarbage.CheckPromoted();
             hot?.Sample(values, part + values.UnsampledFuel);
             // A call that has ended leaves nothing to sample. Its fuel counts toward the next sample, or short calls would never get hot.
@@ -95,7 +97,9 @@ internal static unsafe partial class ValueInterpreter
     private static void Watch(ValueMachine values, IBackstop? backstop)
     {
         values.Meter.CheckBackstop = backstop is null ? null : Checker(values, backstop);
-        backstop?.BeginSlice();
+        if (backstop is null) return;
+        backstop.BeginSlice();
+        values.Meter.Audit.Begin(values.Meter, backstop);
 
         static Action Checker(ValueMachine values, IBackstop backstop)
         {
@@ -123,6 +127,7 @@ internal static unsafe partial class ValueInterpreter
     }
 
     /// <summary>Turns what native code throws into the program's exception, the program's fault, or the host's failure.</summary>
+    [Amortized("Throw charges for every round, and the message quotes the name of a C# type.")]
     private static void Contain(ValueMachine machine, Action<ValueMachine> run)
     {
         try

@@ -16,6 +16,8 @@ public sealed class HostFailureTests
             return count
         """;
 
+    private const int Memory = 16 << 20;
+
     public static TheoryData<Exception> Failures =>
         [new OutOfMemoryException(), new InsufficientExecutionStackException(), new NotSupportedException()];
 
@@ -45,6 +47,23 @@ public sealed class HostFailureTests
         Assert.InRange(calls, 3, 16);
     }
 
+    /// <summary>Each call stays within what its fuel allows, so only a measurement of the live objects finds the leak.</summary>
+    [Fact]
+    public void A_slow_leak_is_stopped_when_it_is_far_beyond_the_limit()
+    {
+        long leaked = 0;
+        Value Leak(ref NativeCall call)
+        {
+            call.Work(100);
+            leaked += 20_000;
+            return new BytesObject(new byte[20_000]);
+        }
+        HostFailureException failure = Assert.Throws<HostFailureException>(() => Run("kept = [native() for _ in range(20_000)]", Leak, new ThreadBackstop()));
+        Assert.Contains("bytes alive", failure.Message);
+        Assert.InRange(leaked, 1.5 * Memory, 1.5 * Memory + (70 << 20));
+        Assert.Equal(Stop.Halted, Run("for _ in range(8000): native()", Leak, new ThreadBackstop()));
+    }
+
     [Fact]
     public void Uncharged_time_adds_up_over_slices()
     {
@@ -65,7 +84,8 @@ public sealed class HostFailureTests
     private static Stop Run(string source, Native native, IBackstop? backstop, long slice = 20_000)
     {
         byte[] image = PythonScript.Compile($"try:\n    {source}\nexcept BaseException: pass").Image!;
-        var machine = new Machine(Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!) { Backstop = backstop };
+        VerifiedImage verified = Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!;
+        var machine = new Machine(verified, new Vm.Isa.Limits { HeapBytes = Memory }) { Backstop = backstop };
         machine.Values!.SetVariable("native", new NativeFunction("native", "", native));
         for (int count = 0; count < 200 && !machine.State.Ended; count++) Interpreter.Instance.Run(machine, slice, []);
         return machine.State.Stop;
@@ -73,6 +93,8 @@ public sealed class HostFailureTests
 
     private sealed class AlwaysTrips : IBackstop
     {
+        public long AllocatedBytes => 0;
+
         public void BeginSlice()
         {
         }

@@ -17,9 +17,7 @@ public sealed class HostGrowthTests
     [Trait("Category", "Long")]
     public async Task Garbage_does_not_grow_the_host_by_200_MB()
     {
-        string dotnet = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
-        using Process process = Process.Start(
-            new ProcessStartInfo(dotnet, [typeof(HostGrowthTests).Assembly.Location, "growth"]) { RedirectStandardOutput = true })!;
+        using Process process = Process.Start(Snapshots.OtherProcess.StartInfo("growth"))!;
         Assert.InRange(long.Parse(await process.StandardOutput.ReadToEndAsync()), 40, 200);
     }
 

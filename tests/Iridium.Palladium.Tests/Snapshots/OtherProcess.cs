@@ -19,13 +19,36 @@ public sealed class OtherProcess : IDisposable
 
     public OtherProcess()
     {
-        string dotnet = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
-        _process = Process.Start(new ProcessStartInfo(dotnet, [typeof(OtherProcess).Assembly.Location])
-        {
-            RedirectStandardInput = true, RedirectStandardOutput = true,
-        })!;
+        ProcessStartInfo start = StartInfo();
+        start.RedirectStandardInput = true;
+        _process = Process.Start(start)!;
         _to = new BinaryWriter(new BufferedStream(_process.StandardInput.BaseStream));
         _from = new BinaryReader(new BufferedStream(_process.StandardOutput.BaseStream));
+    }
+
+    /// <summary>Describes a run of this assembly whose standard output is redirected.</summary>
+    public static ProcessStartInfo StartInfo(params string[] arguments) =>
+        new(Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet", [typeof(OtherProcess).Assembly.Location, .. arguments])
+        {
+            RedirectStandardOutput = true,
+        };
+
+    /// <summary>Runs a sweep in a process of its own: code that .NET has not optimized yet, and other tests' garbage, would distort the times.</summary>
+    /// <param name="log">Receives the sweep's statistics.</param>
+    /// <param name="arguments">The sweep's command line.</param>
+    /// <returns>The problems that it has found, or an empty string.</returns>
+    public static async Task<string> SweepAsync(Action<string> log, params string[] arguments)
+    {
+        ProcessStartInfo start = StartInfo(arguments);
+        (start.RedirectStandardError, start.Environment["DOTNET_TieredCompilation"], start.Environment["DOTNET_GCRetainVM"]) = (true, "0", "1");
+        using Process process = Process.Start(start)!;
+        // A function that never charges may also never end.
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(20));
+        using CancellationTokenRegistration kill = deadline.Token.Register(process.Kill);
+        string[] texts = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
+        await process.WaitForExitAsync();
+        log(texts[1]);
+        return process.ExitCode == 0 ? texts[0] : $"{texts[0]}The sweep ended with code {process.ExitCode}: {texts[1]}";
     }
 
     /// <summary>Runs one instruction, and replies if it makes a host request.</summary>
@@ -60,6 +83,11 @@ public sealed class OtherProcess : IDisposable
         if (arguments is ["sweep", var part, var parts, .. var margin])
         {
             Sweep.NativeSweepTests.SweepFully(int.Parse(part), int.Parse(parts), margin is [var given] ? int.Parse(given) : 1);
+            return;
+        }
+        if (arguments is ["mutate", var first, var count, .. var factor])
+        {
+            Sweep.MutationSweepTests.Sweep(int.Parse(first), int.Parse(count), factor is [var given] ? int.Parse(given) : 1);
             return;
         }
         if (arguments is ["growth"])

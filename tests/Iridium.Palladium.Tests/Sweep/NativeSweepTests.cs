@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using Iridium.Palladium.Tests.Snapshots;
 using Iridium.Vm.Values;
 using Xunit.Abstractions;
 using static Iridium.Palladium.Tests.Sweep.SweptFunction;
@@ -16,7 +16,7 @@ public sealed class NativeSweepTests(ITestOutputHelper output)
     /// How many times its price a call may take in the test. Other processes slow memory-bound work down two to three times more than the
     /// empty loop that calibrates the price. A missing charge grows with the argument, and so exceeds any margin.
     /// </summary>
-    private const int NoiseMargin = 3;
+    internal const int NoiseMargin = 3;
 
     [Fact]
     public void Every_native_function_is_covered_and_charged_for_its_memory()
@@ -25,27 +25,12 @@ public sealed class NativeSweepTests(ITestOutputHelper output)
         Assert.True(problems.Length == 0, string.Join('\n', problems));
     }
 
-    /// <summary>In processes of its own: code that .NET has not optimized yet, and other tests' garbage, would distort the times.</summary>
     [Fact]
     [Trait("Category", "Long")]
     public async Task Every_native_function_is_charged_for_its_time()
     {
-        string[] problems = await Task.WhenAll(Enumerable.Range(0, 2).Select(async part =>
-        {
-            string dotnet = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
-            using Process process = Process.Start(new ProcessStartInfo(dotnet, [typeof(NativeSweep).Assembly.Location, "sweep", $"{part}", "2", $"{NoiseMargin}"])
-            {
-                RedirectStandardOutput = true, RedirectStandardError = true,
-                Environment = { ["DOTNET_TieredCompilation"] = "0", ["DOTNET_GCRetainVM"] = "1" },
-            })!;
-            // A function that never charges may also never end.
-            using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(20));
-            using CancellationTokenRegistration kill = deadline.Token.Register(process.Kill);
-            string[] texts = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
-            await process.WaitForExitAsync();
-            output.WriteLine(texts[1]);
-            return process.ExitCode == 0 ? texts[0] : $"{texts[0]}The sweep ended with code {process.ExitCode}: {texts[1]}";
-        }));
+        string[] problems = await Task.WhenAll(
+            Enumerable.Range(0, 2).Select(part => OtherProcess.SweepAsync(output.WriteLine, "sweep", $"{part}", "2", $"{NoiseMargin}")));
         Assert.True(string.Concat(problems).Length == 0, string.Concat(problems));
     }
 

@@ -15,7 +15,7 @@ internal sealed class RetentionMachine
     /// How many times its charge an operation may keep. A 64 MB limit is then recounted before 96 MB are live. Those are at most 158 MB of real
     /// memory (see <see cref="HeapSweepTests"/>), which with 32 MB of registers stays below 200 MB.
     /// </summary>
-    private const double Factor = 1.5;
+    public const double Factor = 1.5;
 
     /// <summary>
     /// The multiples of a workload's repetitions. An excess must grow from round to round, which excuses what happens only once, such as an

@@ -145,6 +145,12 @@ def filled(names):
     return made
 
 
+def assigned(names):
+    made = Plain()
+    hidden("_records.assign")(made, tuple(names), (1,) * len(names), True)
+    return made
+
+
 def slotted():
     made = Slotted()
     made.a = 1
@@ -348,6 +354,8 @@ LARGE = {
     "integers as large as floats": lambda n: [2**1000 + 1] * (n // 8),
     "deep lists": lambda n, kind=deep(list): [kind()] * (n // 8),
     "method of a string": lambda n: ("a" * n + "b").upper,
+    "references to the library": lambda n: [decimal.Context.create_decimal_from_float] * (n // 8),
+    "record with computed fields": lambda n: assigned([f"{i:048}" for i in random.sample(range(1 << 30), 30)]),
     "classes": lambda n: (int,) * (n // 8),
     "deep list": lambda n: nested(min(n // 64, 2000), lambda inner: [inner]),
     "deep tuple": lambda n: nested(min(n // 64, 2000), lambda inner: (inner,)),

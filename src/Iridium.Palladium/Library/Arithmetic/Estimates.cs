@@ -1,3 +1,5 @@
+using Iridium.Vm.Values;
+
 namespace Iridium.Palladium.Library.Arithmetic;
 
 /// <summary>
@@ -101,6 +103,7 @@ internal static class Estimates
             ? Trigonometry.Sine(Trigonometry.Pi * ((double)step / Steps)) : Trigonometry.Cosine(Trigonometry.Pi * (0.5 - (double)step / Steps));
     }
 
+    [Bounded("It builds static tables.")]
     private static T[] Table<T>(int count, Func<int, T> entry)
     {
         var table = new T[count];

@@ -6,6 +6,7 @@ namespace Iridium.Palladium.Library.Arithmetic;
 /// Sums floats without intermediate rounding. The total is kept as non-overlapping partial sums, which stay few however
 /// many numbers are added.
 /// </summary>
+[Bounded("The parts do not overlap, so the range of floats limits their number; it is about 40 for the widest sums.")]
 internal sealed class ExactSum
 {
     private readonly List<double> _parts = [];

@@ -1,3 +1,5 @@
+using Iridium.Vm.Values;
+
 namespace Iridium.Palladium.Library.Arithmetic;
 
 /// <summary><c>exp</c>, <c>log</c>, <c>pow</c> and related functions, correctly rounded on every machine.</summary>
@@ -58,6 +60,7 @@ internal static class Exponentials
     }
 
     /// <summary>Like C's <c>pow</c>, including its special cases.</summary>
+    [Bounded("Floats only.")]
     public static double Pow(double number, double exponent)
     {
         if (exponent == 0 || number == 1) return 1;
@@ -81,6 +84,7 @@ internal static class Exponentials
     }
 
     /// <summary>Computes a power by repeated squaring, for results far from overflow and underflow.</summary>
+    [Bounded("One step for each bit of an exponent below 900.")]
     private static double Multiply(double number, int exponent)
     {
         DoubleDouble result = number;
@@ -166,6 +170,7 @@ internal static class Exponentials
     }
 
     /// <summary>Computes <c>log(1 + rest)</c> for a small argument, using the atanh series.</summary>
+    [Bounded("Six terms.")]
     private static DoubleDouble NearOne(double rest)
     {
         DoubleDouble part = (DoubleDouble)rest / DoubleDouble.Sum(2, rest);
@@ -184,6 +189,7 @@ internal static class Exponentials
     }
 
     /// <summary><c>exp(number) - 1</c> for a number below 1.</summary>
+    [Bounded("A fixed number of terms.")]
     public static DoubleDouble Small(DoubleDouble number)
     {
         DoubleDouble part = number.Scale(1.0 / (1 << Halvings));

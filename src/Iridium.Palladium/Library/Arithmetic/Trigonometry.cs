@@ -1,4 +1,5 @@
 using System.Numerics;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Arithmetic;
 
@@ -70,6 +71,7 @@ internal static class Trigonometry
     /// <summary>
     /// Returns the angle of a point. One Newton step doubles the precision of the C library's result.
     /// </summary>
+    [Bounded("At most three right angles.")]
     private static double Angle(DoubleDouble y, DoubleDouble x)
     {
         double guess = Math.Atan2(y.High, x.High);
@@ -105,6 +107,7 @@ internal static class Trigonometry
         return (int)((long)quarters & 3);
     }
 
+    [Bounded("The numbers have at most 2,400 bits; FloatPrices.OfAngle is the price.")]
     private static int ReduceExactly(double number, out DoubleDouble rest)
     {
         long bits = BitConverter.DoubleToInt64Bits(number);
@@ -119,6 +122,7 @@ internal static class Trigonometry
         return -turn & 3;
     }
 
+    [Bounded("A fixed number of terms.")]
     public static DoubleDouble Sine(DoubleDouble number)
     {
         DoubleDouble square = number * number;
@@ -127,6 +131,7 @@ internal static class Trigonometry
         return sum * number;
     }
 
+    [Bounded("A fixed number of terms.")]
     public static DoubleDouble Cosine(DoubleDouble number)
     {
         DoubleDouble square = number * number;
@@ -144,12 +149,14 @@ internal static class Trigonometry
     }
 
     /// <summary>Machin's formula: <c>pi/4 = 4 * atan(1/5) - atan(1/239)</c>.</summary>
+    [Bounded("It computes a constant once.")]
     private static BigInteger FindQuarter()
     {
         BigInteger one = BigInteger.One << (QuarterBits + 32);
         return (4 * InverseTangent(one, 5) - InverseTangent(one, 239)) >> 31;
     }
 
+    [Bounded("It computes a constant once.")]
     private static BigInteger InverseTangent(BigInteger one, int inverse)
     {
         BigInteger power = one / inverse;

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
@@ -62,6 +63,7 @@ internal sealed class Utf8Codec(string name, bool hasMark = false) : Codec(name)
 }
 
 /// <summary>UTF-16 and UTF-32.</summary>
+[Bounded("Each method handles one code point or a byte order mark.")]
 internal sealed class WideCodec(string name, int size, bool isBigEndian, bool hasMark) : Codec(name)
 {
     public override ReadOnlySpan<byte> Mark => !hasMark ? [] : size == 2 ? [0xFF, 0xFE] : [0xFF, 0xFE, 0, 0];
@@ -160,6 +162,7 @@ internal sealed class TableCodec : Codec
     private readonly string _characters;
     private readonly Dictionary<char, byte> _bytes = [];
 
+    [Bounded("It builds a static table.")]
     public TableCodec(string characters)
         : base("charmap")
     {

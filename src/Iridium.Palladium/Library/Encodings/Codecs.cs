@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
@@ -11,11 +12,14 @@ internal static class Codecs
     /// <summary>The module with the encodings that are written in Python, and those that the program registers.</summary>
     public const string PythonModule = "_encodings";
 
+    /// <summary>No encoding has a longer name.</summary>
+    public const int MaxNameLength = 60;
+
     /// <summary>
     /// The cache is shared by all programs, and untrusted code chooses the names: <c>utf--8</c>, <c>utf---8</c> and so
     /// on.
     /// </summary>
-    private const int MaxCached = 256, MaxNameLength = 60;
+    private const int MaxCached = 256;
 
     private static readonly ConcurrentDictionary<string, Codec> Known = [];
 
@@ -28,6 +32,7 @@ internal static class Codecs
     private static readonly Lazy<Dictionary<string, Lazy<Codec?>>> All = new(Read);
 
     /// <returns>Null if the encoding is not supported.</returns>
+    [Bounded("Names have at most MaxNameLength characters, and at most MaxCached spellings are kept.")]
     public static Codec? Find(string name)
     {
         if (name.Length > MaxNameLength) return null;
@@ -47,8 +52,19 @@ internal static class Codecs
     public static bool IsInPython(string name) =>
         name.Length < 20 && Normalized(name) is "punycode" or "idna" or "utf_7" or "utf7" or "u7" or "unicode_1_1_utf_7";
 
-    private static string Normalized(string name) =>
-        string.Join('_', name.ToLowerInvariant().Split(['_', '-', ' ', ':'], StringSplitOptions.RemoveEmptyEntries));
+    /// <summary>Makes a name lowercase, with one underscore between its words. It must be quick, because missing the cache is free.</summary>
+    [Bounded("Its callers check that the name has at most MaxNameLength characters.")]
+    private static string Normalized(string name)
+    {
+        Span<char> text = stackalloc char[MaxNameLength];
+        int length = 0;
+        foreach (char unit in name)
+        {
+            if (unit is not ('_' or '-' or ' ' or ':')) text[length++] = char.ToLowerInvariant(unit);
+            else if (length > 0 && text[length - 1] != '_') text[length++] = '_';
+        }
+        return text[..length].TrimEnd('_').ToString();
+    }
 
     private static Codec? Make(string name) => name switch
     {
@@ -67,6 +83,7 @@ internal static class Codecs
         _ => null,
     };
 
+    [Bounded("It builds a static table.")]
     private static Dictionary<string, Lazy<Codec?>> Read()
     {
         var all = new Dictionary<string, Lazy<Codec?>>();
@@ -80,6 +97,7 @@ internal static class Codecs
         return all;
     }
 
+    [Bounded("It builds a static table.")]
     private static string CharactersOf(string ranges) => string.Concat(
         from range in ranges.Split(' ')
         let ends = Array.ConvertAll(range.Split('-'), end => Convert.ToInt32(end, 16))

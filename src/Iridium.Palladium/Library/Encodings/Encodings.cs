@@ -64,7 +64,8 @@ internal static class Encodings
             return call.Meter.NewString(bytes.Length, bytes, static (text, bytes) => Ascii.ToUtf16(bytes, text, out _));
         }
         if (codec is Utf8Codec && Utf8.IsValid(bytes))
-            return call.Meter.NewString(Encoding.UTF8.GetCharCount(bytes), bytes, static (text, bytes) => Utf8.ToUtf16(bytes, text, out _, out _));
+            return call.Meter.NewString(Encoding.UTF8.GetCharCount(bytes), bytes,
+                static (text, bytes) => Utf8.ToUtf16(bytes, text, out _, out _));
         call.Meter.WorkInBulk(bytes.Length);
         var buffer = new TextBuffer(call.Meter);
         for (int offset = start; offset < bytes.Length;)
@@ -83,6 +84,7 @@ internal static class Encodings
     /// <returns>Null if <see cref="Codecs.PythonModule"/> has to look it up.</returns>
     private static Codec? Find(ref NativeCall call, string name)
     {
+        call.Work(Math.Min(name.Length, Codecs.MaxNameLength) / 16);
         Codec? codec = Codecs.Find(name);
         if (codec is not null || call.Machine.HasModule(Codecs.PythonModule) && !Codecs.IsMissing(name)) return codec;
         string note = Codecs.IsMissing(name) || Codecs.IsInPython(name) ? UnsupportedApis.Note : "";
@@ -109,7 +111,9 @@ internal static class Encodings
                     break;
                 case "namereplace" when Modules.Unicode.CharacterNames.Of(code) is { } name:
                     call.Work(name.Length / 4);
-                    Write(bytes, codec, $"\\N{{{name}}}");
+                    Write(bytes, codec, "\\N{");
+                    Write(bytes, codec, name);
+                    Write(bytes, codec, "}");
                     break;
                 case "backslashreplace" or "namereplace":
                     Write(bytes, codec, code < 0x100 ? $"\\x{code:x2}" : code < 0x10000 ? $"\\u{code:x4}" : $"\\U{code:x8}");
@@ -138,6 +142,7 @@ internal static class Encodings
         foreach (char unit in text) bytes.AddRange(room[..codec.Encode(unit, room)]);
     }
 
+    [ChargedByCaller("The bytes from start to end.")]
     private static void AppendError(
         ref TextBuffer buffer, Codec codec, ReadOnlySpan<byte> bytes, int start, int end, string error, string errors)
     {

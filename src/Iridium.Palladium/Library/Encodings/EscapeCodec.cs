@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
@@ -12,6 +13,7 @@ internal sealed class EscapeCodec(bool isRaw) : Codec(isRaw ? "rawunicodeescape"
 
     public override string CannotEncode => "";
 
+    [Bounded("An escape has at most ten characters.")]
     public override int Encode(int code, Span<byte> room) => Encoding.Latin1.GetBytes(
         code switch
         {
@@ -27,6 +29,7 @@ internal sealed class EscapeCodec(bool isRaw) : Codec(isRaw ? "rawunicodeescape"
         },
         room);
 
+    [ChargedByCaller("The bytes that it consumes.")]
     public override int Decode(ReadOnlySpan<byte> bytes, out int length, out string? error)
     {
         length = 1;
@@ -74,6 +77,7 @@ internal sealed class EscapeCodec(bool isRaw) : Codec(isRaw ? "rawunicodeescape"
         return 0;
     }
 
+    [ChargedByCaller("The bytes that it consumes.")]
     private static int DecodeName(ReadOnlySpan<byte> bytes, out int length, out string? error)
     {
         error = "malformed \\N character escape";

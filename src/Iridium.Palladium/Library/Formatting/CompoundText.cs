@@ -74,9 +74,7 @@ internal struct CompoundText
             case DictObject dict:
                 return MoveNext(ref buffer, dict, out value);
             case SetObject set:
-                int index = _index;
-                while (index < set.End && !set.IsAt(index)) index++;
-                buffer.Meter.Work((index - _index) / 16);
+                int index = SkipDeleted(buffer.Meter, set, _index);
                 if (index >= set.End)
                     return End(ref buffer, set.Count == 0 ? ")" : set.Class == Classes.Set ? "}" : "})");
                 if (_index > 0) buffer.Append(", ");
@@ -101,8 +99,7 @@ internal struct CompoundText
             _index++;
             return true;
         }
-        while (entry < dict.End && !dict.IsAt(entry)) entry++;
-        buffer.Meter.Work((entry - _index / 2) / 16);
+        entry = SkipDeleted(buffer.Meter, dict, entry);
         value = default;
         if (entry >= dict.End) return End(ref buffer, "}");
         if (_index > 0) buffer.Append(", ");
@@ -127,6 +124,15 @@ internal struct CompoundText
         return false;
     }
 
+    [Amortized("It charges afterwards for what it has read, so at most one pass is unpaid.")]
+    private static int SkipDeleted(Meter meter, HashTable table, int start)
+    {
+        int entry = start;
+        while (entry < table.End && !table.IsAt(entry)) entry++;
+        meter.Work((entry - start) / 16);
+        return entry;
+    }
+
     private static bool End(ref TextBuffer buffer, string text)
     {
         buffer.Append(text);
@@ -145,6 +151,7 @@ internal struct CompoundText
                 parts.Add("slice(").Add(slice.Start).Add(", ").Add(slice.Stop).Add(", ").Add(slice.Step).Add(")");
                 break;
             case DictViewObject view:
+                meter.Loop(view.Dict.Class.Mro.Length);
                 if (view.Dict.Class.Mro.Any(type => type is { Name: "OrderedDict", Module: "collections" }))
                     parts.Add("o");
                 parts.Add($"{view.Class.Name}(").Add(Collect(meter, view)).Add(")");
@@ -159,12 +166,13 @@ internal struct CompoundText
                 parts.Add($"<{wrapper.Class.Name}(").Add(wrapper.Function).Add(")>");
                 break;
             case BoundMethod method:
-                parts.Add($"<bound method {(method.Function.Ref as FunctionObject)?.QualifiedName} of ").Add(method.Self).Add(">");
+                parts.Add("<bound method ").Add((method.Function.Ref as FunctionObject)?.QualifiedName ?? "").Add(" of ").Add(method.Self).Add(">");
                 break;
         }
         return parts;
     }
 
+    [Prepaid("The iterator yields one item for each entry, and charges for deleted ones itself.")]
     private static ListObject Collect(Meter meter, DictViewObject view)
     {
         meter.Work(view.Dict.Count);

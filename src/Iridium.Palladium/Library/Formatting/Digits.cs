@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Numerics;
 using Iridium.Palladium.Library.Modules.Decimals;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Formatting;
 
@@ -12,7 +13,8 @@ namespace Iridium.Palladium.Library.Formatting;
 /// <param name="Point">
 /// The number of digits before the point. A negative value, or one beyond the end, implies zeros in between.
 /// </param>
-internal readonly record struct Digits(string Text, int Point)
+internal readonly record struct Digits(
+    [property: Bounded("A float has at most 309 digits before the point, and MaxPlaces after it.")] string Text, int Point)
 {
     /// <summary>The most decimal places that a float can have.</summary>
     public const int MaxPlaces = 1074;
@@ -23,6 +25,7 @@ internal readonly record struct Digits(string Text, int Point)
     private const int FastPower = 22;
 
     /// <summary>Returns the fewest digits that round-trip.</summary>
+    [Bounded("The text fits in 32 characters.")]
     public static Digits Shortest(double number)
     {
         if (OfHundredths(Math.Abs(number)) is { } few) return few;
@@ -67,6 +70,7 @@ internal readonly record struct Digits(string Text, int Point)
     }
 
     /// <summary>Rounds to a number of significant digits. Zeros beyond the possible precision are omitted.</summary>
+    [Bounded("There are at most MaxPlaces digits, and the first estimate of the exponent is wrong by at most one.")]
     public static Digits Significant(double number, long max)
     {
         if (number == 0) return new Digits("0", 1);
@@ -97,6 +101,7 @@ internal readonly record struct Digits(string Text, int Point)
     }
 
     /// <summary>The integer nearest to <c>|number| * 10^power</c>.</summary>
+    [Bounded("The range of floats and MaxPlaces keep the integers below 6,000 bits.")]
     private static string Scale(double number, int power)
     {
         if (ScaleQuickly(number, power) is >= 0 and var quick) return quick.ToString(CultureInfo.InvariantCulture);
@@ -129,6 +134,7 @@ internal readonly record struct Digits(string Text, int Point)
         return quotient.ToString(CultureInfo.InvariantCulture);
     }
 
+    [Bounded("The power is at most FastPower.")]
     private static UInt128 Power(int power)
     {
         UInt128 result = 1;

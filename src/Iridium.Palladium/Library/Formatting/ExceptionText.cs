@@ -7,69 +7,76 @@ namespace Iridium.Palladium.Library.Formatting;
 internal static class ExceptionText
 {
     private static readonly string[] UnicodeDetails = ["encoding", "object", "start", "end", "reason"];
-    private static readonly string[] QuotedDetails = ["errno", "strerror", "msg", "encoding", "reason"];
 
-    /// <summary>Returns the result of <c>str</c>, or null if the default formatting of the arguments applies.</summary>
-    public static string? Of(Meter meter, ExceptionObject exception)
+    /// <summary>Appends the result of <c>str</c>. Any field can be a long string, so each goes straight to the buffer.</summary>
+    /// <returns>False, with no change, if the default formatting of the arguments applies.</returns>
+    public static bool TryAppend(ref TextBuffer buffer, ExceptionObject exception)
     {
+        Meter meter = buffer.Meter;
         TupleObject arguments = exception.Arguments;
-        if (Is(exception, ErrorKind.OSError) || Is(exception, ErrorKind.SyntaxError) || Is(exception, ErrorKind.UnicodeError)) ChargeForFields(meter, exception);
+        meter.Work(exception.Class.Mro.Length / 16);
         if (Is(exception, ErrorKind.OSError) && Detail("errno", 0) is { } number && Detail("strerror", 1) is { } reason)
-            return $"[Errno {number}] {reason}{File(": ", "filename")}{File(" -> ", "filename2")}";
-        meter.Scan<char>(exception.Detail("filename").String?.Length ?? 0);
-        if (Is(exception, ErrorKind.SyntaxError)) return OfSyntaxError(meter, exception);
-        if (arguments.Count == 0) return "";
-        return Is(exception, ErrorKind.UnicodeError) ? OfUnicodeError(meter, exception) : null;
+        {
+            buffer.AppendAll("[Errno ", number, "] ", reason);
+            AppendFile(ref buffer, ": ", exception.Detail("filename"));
+            AppendFile(ref buffer, " -> ", exception.Detail("filename2"));
+            return true;
+        }
+        if (Is(exception, ErrorKind.SyntaxError)) return TryAppendSyntaxError(ref buffer, exception);
+        return arguments.Count == 0 || Is(exception, ErrorKind.UnicodeError) && TryAppendUnicodeError(ref buffer, exception);
 
         string? Detail(string name, int place)
         {
             Value detail = exception.Detail(name);
             if (!detail.IsBound && arguments.Count is 2 or 3) detail = arguments[place];
-            return Plain(detail);
+            return Plain(meter, detail);
         }
+    }
 
-        string File(string before, string name) => exception.Detail(name) switch
+    private static void AppendFile(ref TextBuffer buffer, string before, Value file)
+    {
+        if (!file.IsInteger && file.Ref is not (string or BytesObject)) return;
+        buffer.Append(before);
+        if (file.Ref is string path) Literals.Append(ref buffer, path);
+        else if (file.Ref is BytesObject encoded) Literals.Append(ref buffer, encoded.Bytes);
+        else buffer.Append(file.Bits);
+    }
+
+    private static bool TryAppendSyntaxError(ref TextBuffer buffer, ExceptionObject exception)
+    {
+        if (Plain(buffer.Meter, Field(exception, "msg", 0)) is not { } message) return false;
+        buffer.Append(message);
+        (string? file, Value line) = (exception.Detail("filename").String, exception.Detail("lineno"));
+        if (file is null && !line.IsInteger) return true;
+        buffer.Append(" (");
+        if (file is not null)
         {
-            { Ref: string path } => before + Literals.Of(path),
-            { Ref: BytesObject path } => before + Literals.Of(path.Bytes),
-            { IsInteger: true } descriptor => before + Plain(descriptor),
-            _ => "",
-        };
+            buffer.Meter.Scan<char>(file.Length);
+            buffer.Append(file.AsSpan(file.LastIndexOf('/') + 1));
+        }
+        if (line.IsInteger) buffer.AppendAll(file is null ? "line " : ", line ", Plain(buffer.Meter, line));
+        buffer.Append(')');
+        return true;
     }
 
-    /// <summary>Any field can be a long string, which the message copies. Of a Unicode error's subject, it quotes only a character.</summary>
-    private static void ChargeForFields(Meter meter, ExceptionObject exception)
+    private static bool TryAppendUnicodeError(ref TextBuffer buffer, ExceptionObject exception)
     {
-        long length = 0;
-        foreach (string name in QuotedDetails) length += PlainData.Unwrap(exception.Detail(name)).String?.Length ?? 0;
-        int subject = Is(exception, ErrorKind.UnicodeTranslateError) ? 0 : Is(exception, ErrorKind.UnicodeError) ? 1 : -1;
-        for (int place = 0; place < Math.Min(exception.Arguments.Count, UnicodeDetails.Length); place++)
-            if (place != subject) length += PlainData.Unwrap(exception.Arguments[place]).String?.Length ?? 0;
-        meter.TakeScratch(4 * length);
-    }
-
-    private static string? OfSyntaxError(Meter meter, ExceptionObject exception)
-    {
-        if (Plain(Field(exception, "msg", 0)) is not { } message) return null;
-        string[] place = [];
-        if (exception.Detail("filename").String is { } file) place = [meter.CopyString(file.AsSpan(file.LastIndexOf('/') + 1))];
-        if (exception.Detail("lineno") is { IsInteger: true } line) place = [.. place, $"line {line}"];
-        return place.Length == 0 ? message : $"{message} ({string.Join(", ", place)})";
-    }
-
-    private static string? OfUnicodeError(Meter meter, ExceptionObject exception)
-    {
+        Meter meter = buffer.Meter;
+        meter.Work(4);
         bool translates = Is(exception, ErrorKind.UnicodeTranslateError);
         Value[] fields = [.. UnicodeDetails.Select((name, place) => Field(exception, name, translates ? place - 1 : place))];
         if (fields
             is not [var encoding, var subject, { IsInteger: true, Bits: var start }, { IsInteger: true, Bits: var end }, var why])
-            return null;
+            return false;
         if (translates && subject.Ref is string original)
-            return $"can't translate {DescribeCharacters(meter, original, start, end)}: {Plain(why)}";
-        if (Is(exception, ErrorKind.UnicodeEncodeError) && subject.Ref is string text)
-            return $"'{Plain(encoding)}' codec can't encode {DescribeCharacters(meter, text, start, end)}: {Plain(why)}";
-        return Is(exception, ErrorKind.UnicodeDecodeError) && BytesLike.Is(subject)
-            ? $"'{Plain(encoding)}' codec can't decode {DescribeBytes(BytesLike.Read(subject), start, end)}: {Plain(why)}" : null;
+            buffer.AppendAll("can't translate ", DescribeCharacters(meter, original, start, end));
+        else if (Is(exception, ErrorKind.UnicodeEncodeError) && subject.Ref is string text)
+            buffer.AppendAll("'", Plain(meter, encoding), "' codec can't encode ", DescribeCharacters(meter, text, start, end));
+        else if (Is(exception, ErrorKind.UnicodeDecodeError) && BytesLike.Is(subject))
+            buffer.AppendAll("'", Plain(meter, encoding), "' codec can't decode ", DescribeBytes(BytesLike.Read(subject), start, end));
+        else return false;
+        buffer.AppendAll(": ", Plain(meter, why));
+        return true;
     }
 
     private static Value Field(ExceptionObject exception, string name, int place) =>
@@ -77,8 +84,8 @@ internal static class ExceptionText
             ? set : (uint)place < exception.Arguments.Count ? exception.Arguments[place] : Value.None;
 
     /// <summary>Formats a field if it has one of the expected plain types.</summary>
-    private static string? Plain(Value field) => field.IsInteger || field.IsNone ? $"{field}"
-        : field.Ref is BigIntegerObject { Size: < 128 } big ? NumberText.Of(Meter.Unlimited(), big.Number) : field.String;
+    private static string? Plain(Meter meter, Value field) => field.IsNone ? "None" : field.IsInteger ? field.Bits.ToString(CultureInfo.InvariantCulture)
+        : field.Ref is BigIntegerObject { Size: < 128 } big ? NumberText.Of(meter, big.Number) : field.String;
 
     private static bool Is(ExceptionObject exception, ErrorKind kind) => exception.Class.IsSubclassOf(Classes.Of(kind));
 

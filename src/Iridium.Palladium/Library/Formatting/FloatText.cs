@@ -81,7 +81,7 @@ internal static class FloatText
         }
         else
         {
-            int places = specification.IsAlternate ? count - digits.Point : Math.Max(0, digits.Text.Length - digits.Point);
+            int places = int.CreateSaturating(specification.IsAlternate ? (long)count - digits.Point : Math.Max(0, digits.Text.Length - digits.Point));
             if (keepsPoint) places = Math.Max(places, 1);
             AppendPlain(ref buffer, digits, places, specification.IsAlternate);
         }

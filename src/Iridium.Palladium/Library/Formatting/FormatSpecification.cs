@@ -1,4 +1,5 @@
 using System.Globalization;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Formatting;
 
@@ -118,6 +119,7 @@ internal readonly record struct FormatSpecification()
         : string.Create(CultureInfo.InvariantCulture, $"\\x{(int)type:x}");
 
     /// <summary>Parses decimal digits of any script. Returns -1 if there are none.</summary>
+    [Bounded("It reads at most MaxDigits digits.")]
     private static int ParseInteger(string text, ref int index, string tooLarge)
     {
         int start = index;

@@ -24,6 +24,9 @@ internal sealed class Parts(Meter meter)
 
     public (string? Text, Value Value) this[int index] => _parts[index] is { Ref: string text, Bits: 1 } ? (text, default) : (null, _parts[index]);
 
+    /// <summary>Charges for a loop that adds parts for that many items.</summary>
+    public void ChargeForItems(int count) => meter.Loop(count);
+
     public Parts Add(string text)
     {
         _parts.Add(new Value(text, 1));

@@ -66,7 +66,7 @@ internal static class NumberText
             'b' => ToPowerOfTwo(size, 1, buffer.Meter),
             'o' => ToPowerOfTwo(size, 3, buffer.Meter),
             'x' => ToPowerOfTwo(size, 4, buffer.Meter),
-            'X' => ToPowerOfTwo(size, 4, buffer.Meter).ToUpperInvariant(),
+            'X' => ToPowerOfTwo(size, 4, buffer.Meter, isUpper: true),
             _ => Of(buffer.Meter, size),
         };
         if (digits.Length < least)
@@ -119,6 +119,7 @@ internal static class NumberText
     }
 
     /// <summary>Appends a number that is given as its digits and how many of them, at most 18, follow the point.</summary>
+    [Prepaid("The number fits in 24 characters.")]
     public static void AppendScaled(ref TextBuffer buffer, bool isNegative, long digits, int places, in FormatSpecification specification)
     {
         buffer.Meter.Work(2);
@@ -133,6 +134,7 @@ internal static class NumberText
     }
 
     /// <summary>Appends text padded to the specified width.</summary>
+    [Amortized("Charged afterwards: one pass over the text, which the buffer then charges for.")]
     public static void AppendAligned(ref TextBuffer buffer, ReadOnlySpan<char> text, in FormatSpecification specification)
     {
         int length = text.Length;
@@ -156,13 +158,14 @@ internal static class NumberText
             : ProgramErrors.Overflow("cannot convert float infinity to integer"));
 
     /// <summary>The digits of a number in base 2, 8 or 16.</summary>
-    public static string ToPowerOfTwo(BigInteger size, int bits, Meter meter)
+    [Prepaid("The temporary bytes are no more than the number has, and fewer than the digits.")]
+    public static string ToPowerOfTwo(BigInteger size, int bits, Meter meter, bool isUpper = false)
     {
         if (size.IsZero) return "0";
         long length = (size.GetBitLength() + bits - 1) / bits;
         meter.Work(length / 8);
         byte[] bytes = size.ToByteArray(isUnsigned: true);
-        return meter.NewString(length, (bytes, bits), static (text, number) =>
+        return meter.NewString(length, (bytes, bits, ten: isUpper ? 'A' : 'a'), static (text, number) =>
         {
             for (int index = 0; index < text.Length; index++)
             {
@@ -171,7 +174,7 @@ internal static class NumberText
                 if ((bit & 7) + number.bits > 8 && (bit >> 3) + 1 < number.bytes.Length)
                     digit |= number.bytes[(bit >> 3) + 1] << (8 - (bit & 7));
                 digit &= (1 << number.bits) - 1;
-                text[index] = (char)(digit < 10 ? '0' + digit : 'a' + digit - 10);
+                text[index] = (char)(digit < 10 ? '0' + digit : number.ten + digit - 10);
             }
         });
     }
@@ -192,6 +195,7 @@ internal static class NumberText
     private static void AppendSigned(
         ref TextBuffer buffer, double number, ReadOnlySpan<char> text, in FormatSpecification specification)
     {
+        buffer.Meter.Scan<char>(text.Length);
         bool isNegative = double.IsNegative(number) && !double.IsNaN(number);
         if (specification.DropsNegativeZero && char.IsAsciiDigit(text[0]) && !text.ContainsAnyInRange('1', '9')) isNegative = false;
         int digits = text.IndexOfAnyExceptInRange('0', '9');
@@ -244,12 +248,18 @@ internal static class NumberText
             AppendFill(ref buffer, '0', all - digits);
             buffer.Append(text[..digits]);
         }
-        else AppendGroups(buffer.Reserve(all + separators), text[..digits], specification.Grouping, group);
+        else
+        {
+            Span<char> grouped = buffer.Reserve(all + separators);
+            buffer.Meter.Scan<char>(grouped.Length);
+            AppendGroups(grouped, text[..digits], specification.Grouping, group);
+        }
         buffer.Append(text[digits..]);
         AppendFill(ref buffer, specification.Fill, missing - before);
     }
 
     /// <summary>Writes digits from right to left and pads with zeros.</summary>
+    [ChargedByCaller("The room.")]
     private static void AppendGroups(Span<char> room, ReadOnlySpan<char> digits, char separator, int group)
     {
         int digit = digits.Length;
@@ -274,6 +284,7 @@ internal static class NumberText
         else
         {
             Span<char> room = buffer.Reserve(2 * count);
+            buffer.Meter.Scan<char>(room.Length);
             Repetition.Fill(room, char.ConvertFromUtf32(fill));
         }
     }

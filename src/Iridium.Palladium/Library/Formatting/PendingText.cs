@@ -39,8 +39,7 @@ internal struct PendingText(Meter meter)
 
     private Value Take()
     {
-        string text = Buffer.Written.ToString();
-        meter.Take(32 + 2L * text.Length);
+        string text = meter.CopyString(Buffer.Written);
         Buffer.Truncate(0);
         return text;
     }

@@ -65,6 +65,7 @@ internal ref struct PercentFormat
             throw ProgramErrors.Type($"not all arguments converted during {(_isBytes ? "bytes" : "string")} formatting");
     }
 
+    [ChargedByCaller("The characters of the field.")]
     private void WriteField(ref PendingText result)
     {
         _machine.Meter.Work(2);
@@ -115,17 +116,18 @@ internal ref struct PercentFormat
         if (isNumber && hasZeros && !isLeft) specification = specification with { Fill = '0', Align = '=' };
         if (!key.IsBound && (isNumber ? TryWriteNumber(ref result.Buffer, value, type, specification)
             : TryWriteText(ref result.Buffer, value, type, specification))) return;
-        result.AddPlaceholder(new TupleObject([Describe(specification, isNumber ? type : 's'), type.ToString(), value, .. Keys(key)]));
+        (Value source, Value letter) = (Describe(specification, isNumber ? type : 's'), CodePoints.Of(type));
+        _machine.Meter.TakeWithoutFuel(ValueMachine.StringBytes(source.String!.Length));
+        result.AddPlaceholder(key.IsBound ? new TupleObject([source, letter, value, key]) : new TupleObject([source, letter, value]));
     }
 
     private readonly char Current() => _index < _text.Length ? _text[_index] : '\0';
-
-    private static ReadOnlySpan<Value> Keys(Value key) => key.IsBound ? new[] { key } : [];
 
     /// <summary>Returns the value for <c>%(key)s</c>. The key can contain parentheses.</summary>
     /// <param name="left">
     /// A key that the prelude must look up in the mapping, which is returned instead of the value.
     /// </param>
+    [ChargedByCaller("The characters of the field.")]
     private Value TakeNamed(out Value left)
     {
         left = default;
@@ -137,7 +139,7 @@ internal ref struct PercentFormat
             if (_text[_index] == '(') open++;
             else if (_text[_index] == ')') open--;
         }
-        string name = _text[start..(_index - 1)];
+        string name = TemplateField.Cut(_machine.Meter, _text.AsSpan(start..(_index - 1)));
         Value key = _isBytes ? new BytesObject(_machine.Meter.CopyLatin1(name)) : name;
         _taken++;
         if (_values.Ref is DictObject { Class.IsBuiltIn: true } dict && dict.TryFind(_machine.Meter, key, out int index))
@@ -156,6 +158,7 @@ internal ref struct PercentFormat
     }
 
     /// <summary>Digits, or a <c>*</c> for the next value; null if there is neither.</summary>
+    [ChargedByCaller("The characters of the field.")]
     private int? TakeInteger(string what)
     {
         if (Current() == '*')

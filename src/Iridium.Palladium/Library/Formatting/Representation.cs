@@ -25,7 +25,7 @@ internal static class Representation
         if (!isOwn && HasUserFormatting(machine, value)) return false;
         if (value.Object is not { } first || !CompoundText.IsCompound(first))
             return TryAppendSimple(ref buffer, machine, value);
-        var levels = new Stack<CompoundText>();
+        var levels = new Levels();
         levels.Push(new CompoundText(ref buffer, first));
         while (levels.Count > 0)
         {
@@ -42,7 +42,7 @@ internal static class Representation
                 }
                 levels.Push(level);
                 buffer.Meter.Work(1 + levels.Count / 8);
-                if (Contains(levels, inner))
+                if (levels.Contains(inner))
                 {
                     buffer.Append(CompoundText.RecursiveRepr(inner));
                     levels.Pop();
@@ -76,11 +76,7 @@ internal static class Representation
                     buffer.Append(payload);
                     return true;
                 case ExceptionObject exception:
-                    if (ExceptionText.Of(buffer.Meter, exception) is { } known)
-                    {
-                        buffer.Append(known);
-                        return true;
-                    }
+                    if (ExceptionText.TryAppend(ref buffer, exception)) return true;
                     if (exception.Arguments.Count != 1) return TryAppend(ref buffer, machine, exception.Arguments);
                     value = exception.Arguments[0];
                     if (exception.Class.IsSubclassOf(Classes.Of(ErrorKind.KeyError))) return TryAppend(ref buffer, machine, value);
@@ -100,17 +96,6 @@ internal static class Representation
     public static bool HasUserFormatting(ValueMachine machine, Value value, string method = "__repr__") =>
         value.Object is { Class.IsBuiltIn: false }
         && (machine.FindMember(value, method).Ref as NativeFunction)?.Name != method;
-
-    /// <summary>Returns the default <c>repr</c>, which shows an address.</summary>
-    private static string Describe(ValueMachine machine, string what, HeapObject item) =>
-        string.Create(System.Globalization.CultureInfo.InvariantCulture, $"<{what} at 0x{machine.IdentityOf(item):x}>");
-
-    private static bool Contains(Stack<CompoundText> levels, HeapObject item)
-    {
-        foreach (CompoundText level in levels)
-            if (ReferenceEquals(level.Container, item)) return true;
-        return false;
-    }
 
     private static bool TryAppendSimple(ref TextBuffer buffer, ValueMachine machine, Value value)
     {
@@ -148,34 +133,42 @@ internal static class Representation
                 return TryAppendResult(ref buffer, machine, native, item);
         }
         buffer.Meter.Work(4);
-        buffer.Append(item switch
-        {
-            RangeObject range => range.Step == 1 ? $"range({range.Start}, {range.Stop})"
-                : $"range({range.Start}, {range.Stop}, {range.Step})",
-            SingletonObject => item.ToString(),
-            SuperObject super => $"<super: <class '{super.After.Name}'>, <{super.Start.Name} object>>",
-            ClassObject type => $"<class '{FullName(type)}'>",
-            MemoryView => Describe(machine, "memory", item),
-            CellObject { Content: var content } => $"<cell at 0x{machine.IdentityOf(item):x}: " +
-                (content.IsBound ? $"{Classes.Of(content).FullName} object at 0x{machine.IdentityOf(content):x}>" : "empty>"),
-            ModuleObject module => $"<module '{module.Name}'>",
-            FunctionObject function => Describe(machine, $"function {function.QualifiedName}", function),
-            NativeFunction function when Classes.ByName.ContainsKey(function.Owner) =>
-                $"<method '{function.Name}' of '{function.Owner}' objects>",
-            NativeFunction function => $"<built-in function {function.Name}>",
-            BoundMethod { Function.Ref: NativeFunction function } method =>
-                Describe(machine, $"built-in method {function.Name} of {Classes.Of(method.Self).FullName} object", method),
-            GeneratorObject { Class.Module: "types" } generator =>
-                Describe(machine, $"{generator.Class.Name} object {generator.Body.Code.QualifiedName}", generator),
-            _ => Describe(machine, $"{FullName(item.Class)} object", item),
-        });
+        AppendDescription(ref buffer, machine, item);
         return true;
     }
 
-    /// <summary>Returns the name including the module, unless the type is a built-in.</summary>
-    private static string FullName(ClassObject type) =>
-        type is { Module: "builtins" or "" } or { Module: "types", IsBuiltIn: true, Name: not ("GenericAlias" or "UnionType") }
-            ? type.QualifiedName : $"{type.Module}.{type.QualifiedName}";
+    /// <remarks>The name of a function and the module of a class can be long, so they go straight to the buffer.</remarks>
+    private static void AppendDescription(ref TextBuffer buffer, ValueMachine machine, HeapObject item)
+    {
+        buffer.AppendAll(item switch
+        {
+            RangeObject range => [range.Step == 1 ? $"range({range.Start}, {range.Stop})" : $"range({range.Start}, {range.Stop}, {range.Step})"],
+            SingletonObject => [item.ToString()],
+            SuperObject super => ["<super: <class '", super.After.Name, "'>, <", super.Start.Name, " object>>"],
+            ClassObject type => ShowsModule(type) ? ["<class '", type.Module, ".", type.QualifiedName, "'>"] : ["<class '", type.QualifiedName, "'>"],
+            MemoryView => ["<memory", Address(item), ">"],
+            CellObject { Content: { IsBound: true } content } =>
+                ["<cell", Address(item), ": ", Classes.Of(content).FullName, " object", Address(content), ">"],
+            CellObject => ["<cell", Address(item), ": empty>"],
+            ModuleObject module => ["<module '", module.Name, "'>"],
+            FunctionObject function => ["<function ", function.QualifiedName, Address(item), ">"],
+            NativeFunction function when Classes.ByName.ContainsKey(function.Owner) =>
+                ["<method '", function.Name, "' of '", function.Owner, "' objects>"],
+            NativeFunction function => ["<built-in function ", function.Name, ">"],
+            BoundMethod { Function.Ref: NativeFunction function } method =>
+                ["<built-in method ", function.Name, " of ", Classes.Of(method.Self).FullName, " object", Address(item), ">"],
+            GeneratorObject { Class.Module: "types" } generator =>
+                ["<", generator.Class.Name, " object ", generator.Body.Code.QualifiedName, Address(item), ">"],
+            _ when ShowsModule(item.Class) => ["<", item.Class.Module, ".", item.Class.QualifiedName, " object", Address(item), ">"],
+            _ => ["<", item.Class.QualifiedName, " object", Address(item), ">"],
+        });
+
+        string Address(Value value) => $" at 0x{machine.IdentityOf(value):x}";
+    }
+
+    /// <summary>Whether a type's name is shown with its module, which all but the built-ins are.</summary>
+    private static bool ShowsModule(ClassObject type) =>
+        type is not ({ Module: "builtins" or "" } or { Module: "types", IsBuiltIn: true, Name: not ("GenericAlias" or "UnionType") });
 
     /// <summary>Appends the result of a native method that never needs user code.</summary>
     private static bool TryAppendResult(ref TextBuffer buffer, ValueMachine machine, NativeFunction method, Value self)
@@ -186,5 +179,25 @@ internal static class Representation
         if (method.Code(ref call).Ref is not string text) return false;
         buffer.Append(text);
         return true;
+    }
+
+    /// <summary>The containers that are being formatted.</summary>
+    [Bounded("TryAppend opens at most MaxDepth levels, and charges for each search.")]
+    private readonly struct Levels()
+    {
+        private readonly Stack<CompoundText> _open = new();
+
+        public int Count => _open.Count;
+
+        public void Push(CompoundText level) => _open.Push(level);
+
+        public CompoundText Pop() => _open.Pop();
+
+        public bool Contains(HeapObject item)
+        {
+            foreach (CompoundText level in _open)
+                if (ReferenceEquals(level.Container, item)) return true;
+            return false;
+        }
     }
 }

@@ -39,9 +39,15 @@ internal struct TextBuffer(Meter meter)
         _units[Length++] = unit;
     }
 
-    public void Append(scoped ReadOnlySpan<char> text) => text.CopyTo(Reserve(text.Length));
+    public void Append(scoped ReadOnlySpan<char> text) => text.CopyTo(ChargeForRoom(text.Length));
 
-    public void Append(char unit, long count) => Reserve(count).Fill(unit);
+    public void Append(char unit, long count) => ChargeForRoom(count).Fill(unit);
+
+    /// <summary>Appends several strings without joining them first. Null counts as empty.</summary>
+    public void AppendAll(params scoped ReadOnlySpan<string?> parts)
+    {
+        foreach (string? part in parts) Append(part);
+    }
 
     public void AppendCode(int code)
     {
@@ -61,7 +67,9 @@ internal struct TextBuffer(Meter meter)
     }
 
     /// <summary>Appends that many units, which the caller has to fill.</summary>
-    public Span<char> Reserve(long count)
+    public Span<char> Reserve(long count) => ChargeForRoom(count);
+
+    private Span<char> ChargeForRoom(long count)
     {
         if (count > _units.Length - Length) Grow(count);
         Span<char> room = _units.AsSpan(Length, (int)count);
@@ -76,6 +84,7 @@ internal struct TextBuffer(Meter meter)
         Length = length;
     }
 
+    [Prepaid("The buffer was charged for as it grew, and the string replaces it.")]
     public string Finish()
     {
         // A buffer that has grown was charged for all but its first capacity, and becomes garbage now.
@@ -120,6 +129,7 @@ internal struct TextBuffer(Meter meter)
         if (fields.IsReading && text is not null) Restore(fields.Meter, text, (int)CapacityFor(text.Length));
     }
 
+    [ChargedByCaller("The capacity, which the reader of the snapshot has validated.")]
     private void Restore(Meter payer, string text, int capacity)
     {
         this = new TextBuffer(payer) { _units = new char[capacity] };

@@ -40,9 +40,10 @@ internal ref struct TextTemplate
         var result = new PendingText(_machine.Meter);
         for (int index = 0; index < text.Length;)
         {
-            TemplateField field = TemplateField.Read(text, ref index);
-            result.Buffer.Append(field.Literal);
-            _machine.Meter.Work(1 + field.Literal.Length / 32);
+            TemplateField field = TemplateField.Read(_machine.Meter, text, ref index);
+            ReadOnlySpan<char> literal = text.AsSpan(field.Literal);
+            result.Buffer.Append(literal);
+            _machine.Meter.Work(1 + literal.Length / 32);
             if (field.Name is not null) WriteField(ref result, field, depth);
         }
         return result;
@@ -80,11 +81,12 @@ internal ref struct TextTemplate
     /// <summary>Resolves a field name as far as possible without user code.</summary>
     /// <param name="name">The field name, such as <c>0.name[key]</c>.</param>
     /// <param name="path">The remaining lookups as (is attribute, name), or null if there are none.</param>
+    [ChargedByCaller("The characters of the name.")]
     private Value Find(string name, out ListObject? path)
     {
         path = null;
         int end = name.AsSpan().IndexOfAny('.', '[');
-        string first = end < 0 ? name : name[..end];
+        string first = end < 0 ? name : TemplateField.Cut(_machine.Meter, name.AsSpan(0, end));
         Value value;
         if (TryNumber(first, out int number))
         {
@@ -105,11 +107,12 @@ internal ref struct TextTemplate
         {
             path ??= new ListObject(_machine.Meter);
             _machine.Meter.Take(TupleObject.BytesFor(5));
-            path.Add(_machine.Meter, ReadStep(name, ref index));
+            path.Add(_machine.Meter, ReadStep(_machine.Meter, name, ref index));
         }
         return value;
     }
 
+    [ChargedByCaller("The characters of the name.")]
     private bool TryNumber(string name, out int number)
     {
         bool isAutomatic = name.Length == 0;
@@ -129,7 +132,8 @@ internal ref struct TextTemplate
     }
 
     /// <summary><c>.name</c> or <c>[key]</c>, where a key of digits is an integer.</summary>
-    public static TupleObject ReadStep(string name, ref int index)
+    [ChargedByCaller("The characters of the name.")]
+    private static TupleObject ReadStep(Meter meter, string name, ref int index)
     {
         bool isAttribute = name[index++] == '.';
         if (!isAttribute && name[index - 1] != '[')
@@ -139,7 +143,7 @@ internal ref struct TextTemplate
         if (length < 0 && !isAttribute) throw ProgramErrors.Value("Missing ']' in format string");
         if (length < 0) length = rest.Length;
         if (length == 0) throw ProgramErrors.Value("Empty attribute in format string");
-        string key = rest[..length].ToString();
+        string key = TemplateField.Cut(meter, rest[..length]);
         index += isAttribute ? length : length + 1;
         bool isNumber = !isAttribute && long.TryParse(key, NumberStyles.None, CultureInfo.InvariantCulture, out _);
         return new TupleObject([isAttribute, isNumber ? long.Parse(key, CultureInfo.InvariantCulture) : key]);

@@ -25,9 +25,11 @@ internal static class ForbiddenFunctions
     public static MemberTable Table { get; } = MakeTable();
 
     /// <summary>Returns the error message for a call, or null if the function is allowed.</summary>
+    [Bounded("The name and the reason come from a static table.")]
     public static string? MessageFor(string function) =>
         Reasons.TryGetValue(function, out string? reason) ? $"{function}() is not available: {reason}" : null;
 
+    [Bounded("It builds a static table.")]
     private static MemberTable MakeTable()
     {
         var table = new MemberTable();

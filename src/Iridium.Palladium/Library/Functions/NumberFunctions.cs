@@ -69,7 +69,7 @@ internal static class NumberFunctions
                 : call.Raise(ErrorKind.TypeError, $"'{Classes.Of(call[0]).FullName}' object cannot be interpreted as an integer");
         BigInteger number = PlainData.Integer(PlainData.Unwrap(call[0]));
         string digits = NumberText.ToPowerOfTwo(BigInteger.Abs(number), bits, call.Meter);
-        return call.NewString((number.Sign < 0 ? "-" : "") + prefix + digits);
+        return call.Meter.Interpolate($"{(number.Sign < 0 ? "-" : "")}{prefix}{digits}");
     }
 
     private static Value Order(ref NativeCall call)

@@ -113,6 +113,7 @@ internal static class OutputFunctions
         if (file.IsBound) return call.Defer("print_to", file, call[0], separator, end, call[4]);
         var buffer = new TextBuffer(call.Meter);
         ReadOnlySpan<Value> values = ((TupleObject)call[0].Ref!).Items;
+        call.Meter.WorkInBulk(values.Length);
         for (int index = 0; index < values.Length; index++)
         {
             if (index > 0) buffer.Append(separator);
@@ -177,7 +178,7 @@ internal static class OutputFunctions
         while (text.MoveNext(ref buffer, out Value value))
         {
             call.Work(1);
-            parts.Add(call.Meter, buffer.Written.ToString());
+            parts.Add(call.Meter, call.Meter.CopyString(buffer.Written));
             parts.Add(call.Meter, value);
             buffer.Truncate(0);
         }

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Iridium.Palladium.Library.Modules.Collections;
 using Iridium.Palladium.Library.Modules.Functions;
 using Iridium.Palladium.Library.Modules.Heaps;
@@ -54,7 +55,7 @@ internal sealed record NativeModule(string Name, MemberTable Members)
 
     /// <summary>The members of the types that the module defines.</summary>
     public IReadOnlyDictionary<ClassObject, MemberTable> Types { get; init; } =
-        new Dictionary<ClassObject, MemberTable>();
+        ReadOnlyDictionary<ClassObject, MemberTable>.Empty;
 
     /// <summary>Fuel for each call of its functions and methods, where the typical one takes as long as dozens of instructions.</summary>
     public int Price { get; init; }

@@ -11,6 +11,7 @@ internal static class Comparisons
     /// <param name="table">The type's member table.</param>
     /// <param name="isComparable">Whether the type can be compared with a value.</param>
     /// <param name="isOrdered">Whether the type supports ordering as well as equality.</param>
+    [Bounded("It builds a static table.")]
     public static void AddTo(MemberTable table, Func<Value, bool> isComparable, bool isOrdered = true)
     {
         table.Add("__eq__", "self, value, /", (ref call) => Equal(ref call, isComparable));

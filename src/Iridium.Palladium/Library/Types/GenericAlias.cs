@@ -80,7 +80,8 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
         if (Class == Starred) parts.Add("*");
         AddType(parts, _origin);
         parts.Add("[");
-        for (int index = 0; index < _arguments!.Count; index++)
+        parts.ChargeForItems(_arguments!.Count);
+        for (int index = 0; index < _arguments.Count; index++)
         {
             if (index > 0) parts.Add(", ");
             if (_arguments[index].Ref is ListObject parameters) AddTypes(parts, parameters);
@@ -92,6 +93,7 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
     private static void AddTypes(Parts parts, ListObject types)
     {
         parts.Add("[");
+        parts.ChargeForItems(types.Count);
         for (int index = 0; index < types.Count; index++) AddType(index > 0 ? parts.Add(", ") : parts, types[index]);
         parts.Add("]");
     }

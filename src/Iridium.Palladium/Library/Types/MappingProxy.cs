@@ -47,10 +47,14 @@ internal sealed class MappingProxy(DictObject dict) : LibraryObject(Type), IComp
         {
             table.Add(name, parameters, (ref call) =>
             {
-                Value[] arguments = call.Meter.Scratch<Value>(call.Count);
-                for (int index = 0; index < arguments.Length; index++)
-                    arguments[index] = call[index].Ref is MappingProxy proxy ? proxy._dict! : call[index];
-                return call.Call(call.Machine.FindMember(call.Object<MappingProxy>(0).Dict, name), arguments);
+                DictObject dict = call.Object<MappingProxy>(0).Dict;
+                Value method = call.Machine.FindMember(dict, name);
+                Value[] arguments = call.Meter.ScratchCopy<Value>(call.Arguments);
+                arguments[0] = dict;
+                // The dict of a class must never reach the program, whose changes to it would bypass the caches of attributes.
+                if (name is "__or__" or "__ror__" && call[1].Ref is MappingProxy other)
+                    arguments[1] = dict.Class.IsBuiltIn ? other.Dict : DictMembers.Copy(call.Meter, other.Dict);
+                return call.Call(method, arguments);
             });
         }
         return table;

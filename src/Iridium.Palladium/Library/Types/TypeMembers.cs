@@ -18,6 +18,7 @@ internal static class TypeMembers
         if (type.Attributes is { } own) return own;
         var members = new DictObject(call.Meter);
         if (!call.Machine.Library.Members.TryGetValue(type, out IReadOnlyDictionary<string, Value>? known)) return members;
+        call.Meter.Loop(known.Count);
         foreach ((string name, Value member) in known) members.Set(call.Meter, name, member);
         return members;
     }

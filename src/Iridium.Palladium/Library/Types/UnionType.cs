@@ -37,19 +37,19 @@ internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompo
             return new UnionType(new TupleObject(left, second));
         }
         var types = new MeteredList<Value>(meter);
-        foreach (Value side in new[] { left, right })
+        // The types of each side are distinct already.
+        if (left.Ref is UnionType known) types.AddRange(known._types!.Items);
+        else types.Add(left.IsNone ? Classes.None : left);
+        int count = types.Count;
+        foreach (Value type in right.Ref is UnionType union ? union._types!.Items : new[] { right.IsNone ? Classes.None : right })
         {
-            ReadOnlySpan<Value> parts = side.Ref is UnionType union ? union._types!.Items : new[] { side };
-            foreach (Value part in parts)
-            {
-                Value type = part.IsNone ? Classes.None : part;
-                meter.Work(1 + types.Count);
-                if (!Contains(meter, types.Items, type)) types.Add(type);
-            }
+            meter.Work(2 + count);
+            if (!Contains(meter, types.Items[..count], type)) types.Add(type);
         }
         return types.Count == 1 ? types[0] : meter.TakeObject(new UnionType(new TupleObject(types.ToArray())));
     }
 
+    [ChargedByCaller("The number of types.")]
     private static bool Contains(Meter meter, ReadOnlySpan<Value> types, Value wanted)
     {
         foreach (Value type in types)
@@ -94,7 +94,8 @@ internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompo
 
     public void AddParts(Parts parts)
     {
-        for (int index = 0; index < _types!.Count; index++)
+        parts.ChargeForItems(_types!.Count);
+        for (int index = 0; index < _types.Count; index++)
         {
             if (index > 0) parts.Add(" | ");
             if (_types[index].Ref == Classes.None) parts.Add("None");

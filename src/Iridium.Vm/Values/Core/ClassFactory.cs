@@ -9,14 +9,17 @@ internal sealed class ClassFactory(ValueMachine machine)
     private const int MaxAncestors = 128;
 
     /// <summary>Hundreds of error messages include a class name and are built before they are charged for.</summary>
-    private const int MaxNameLength = 1000;
+    public const int MaxNameLength = 1000;
 
     /// <summary>It includes the shapes and caches that the first instances fill, on which no charge may depend.</summary>
     private const int FuelPerClass = 400;
 
     /// <exception cref="ProgramError">The arguments do not form a valid class.</exception>
+    [Prepaid("FuelPerClass covers the checks of at most MaxBases bases, and the rest is charged by its size.")]
     public ClassObject Make(ClassObject metaclass, string name, TupleObject bases, DictObject body)
     {
+        Meter meter = machine.Meter;
+        meter.Work(FuelPerClass);
         CheckName(name);
         if (bases.Count > MaxBases) throw Invalid($"a class can have at most {MaxBases} bases");
         int levels = 0;
@@ -39,9 +42,8 @@ internal sealed class ClassFactory(ValueMachine machine)
                 "metaclasses of all its bases");
         if (metaclass.FindUserMember("mro").IsBound)
             throw new ProgramError(ErrorKind.NotImplementedError, "a metaclass cannot define mro() in Iridium: reorder the bases");
-        Meter meter = machine.Meter;
         long inherited = parents.Sum(parent => parent.Mro.Length);
-        meter.Work(FuelPerClass + body.End + (parents.Length == 1 ? inherited : inherited * inherited * (1 + parents.Length / 32)));
+        meter.Work(body.End + (parents.Length == 1 ? inherited : inherited * inherited * (1 + parents.Length / 32)));
         if (parents.Length > 1)
         {
             meter.Work(parents.Sum(parent => (long)parent.Mro.Length * (parent.Slots?.Count ?? 0)));
@@ -83,6 +85,7 @@ internal sealed class ClassFactory(ValueMachine machine)
         : throw new ProgramError(ErrorKind.ValueError, $"a class name can have at most {MaxNameLength} characters");
 
     /// <summary>Whether a member has <c>__set_name__</c> or a base class overrides <c>__init_subclass__</c>.</summary>
+    [ChargedByCaller("The number of members, as Make does.")]
     public static bool HasCreationHooks(ValueMachine machine, ClassObject made)
     {
         if (made.Mro.Skip(1).Any(parent => parent.Attributes?.Contains("__init_subclass__") == true)) return true;
@@ -102,6 +105,7 @@ internal sealed class ClassFactory(ValueMachine machine)
         or ("re", "Pattern" or "Match");
 
     /// <summary>An object can have only one built-in layout, and slots from only one inheritance chain.</summary>
+    [ChargedByCaller("The slots of all ancestors.")]
     private static void CheckLayout(ClassObject[] parents)
     {
         ClassObject kind = Classes.Object;
@@ -115,6 +119,7 @@ internal sealed class ClassFactory(ValueMachine machine)
         }
     }
 
+    [ChargedByCaller("The number of slots.")]
     private static bool AddsSlots(ClassObject type) => type.Slots is { } slots
         && slots.Any(name => name != "__weakref__" && type.Attributes!.Get(name).Ref is MemberObject);
 
@@ -127,6 +132,7 @@ internal sealed class ClassFactory(ValueMachine machine)
     };
 
     /// <summary>Computes the method resolution order by C3 linearization.</summary>
+    [ChargedByCaller("The square of the number of inherited classes.")]
     private static ClassObject[] Linearize(string name, ClassObject[] parents)
     {
         if (parents is [var only]) return only.Mro;
@@ -148,10 +154,13 @@ internal sealed class ClassFactory(ValueMachine machine)
     }
 
     /// <summary>Returns the attribute names that instances can have, or null if any name is allowed.</summary>
+    [Prepaid("AddSlot charges for each name, and a long one is rejected before it is read.")]
     private HashSet<string>? FindSlots(string type, ClassObject[] order, DictObject members)
     {
         Value slots = members.Get("__slots__");
         if (!slots.IsBound) return null;
+        machine.Meter.Loop(order.Length);
+        bool hasFixedLayout = Array.Find(order, one => one.IsBuiltIn) is { Name: "int" or "tuple" or "bytes" };
         var names = new HashSet<string>();
         foreach (string name in order.SelectMany(parent => parent.Slots ?? [])) AddSlot(names, name);
         Value[] given = slots.Ref is string ? [slots] : machine.TryCollect(slots)
@@ -159,9 +168,10 @@ internal sealed class ClassFactory(ValueMachine machine)
         foreach (Value slot in given)
         {
             string name = slot.String ?? throw Invalid($"__slots__ items must be strings, not '{Classes.Of(slot).FullName}'");
+            CheckSlotLength(name);
             if (name is "" or [>= '0' and <= '9', ..] || name.AsSpan().ContainsAny(" ,.-\0"))
                 throw Invalid("__slots__ must be identifiers");
-            if (name != "__dict__" && Array.Find(order, one => one.IsBuiltIn) is { Name: "int" or "tuple" or "bytes" })
+            if (name != "__dict__" && hasFixedLayout)
                 throw Invalid($"nonempty __slots__ not supported for subtype of '{order[0].Name}'");
             if (members.Contains(name) && name != "__doc__")
                 throw new ProgramError(ErrorKind.ValueError, $"'{name}' in __slots__ conflicts with class variable");
@@ -169,20 +179,26 @@ internal sealed class ClassFactory(ValueMachine machine)
             {
                 machine.Meter.Take(ValueMachine.StringBytes(type.Length + name.Length));
                 name = $"_{type.TrimStart('_')}{name}";
+                CheckSlotLength(name);
             }
-            if (name.Length > MemberObject.MaxNameLength) throw Invalid($"a name in __slots__ can have at most {MemberObject.MaxNameLength} characters");
             AddSlot(names, name);
-            if (name != "__dict__") members.Set(machine.Meter, name, new MemberObject(name));
+            if (name != "__dict__") members.Set(machine.Meter, name, machine.Meter.TakeObject(new MemberObject(name)));
         }
         bool isOpen = names.Contains("__dict__") || order.Any(parent => !parent.IsBuiltIn && parent.Slots is null);
         return isOpen ? null : names;
     }
 
+    private static void CheckSlotLength(string name)
+    {
+        if (name.Length > MemberObject.MaxNameLength) throw Invalid($"a name in __slots__ can have at most {MemberObject.MaxNameLength} characters");
+    }
+
+    [Prepaid("It charges for the hash, and for the entry if there is a new one.")]
     private void AddSlot(HashSet<string> names, string name)
     {
         machine.Meter.Work(1 + name.Length / 16);
         if (names.Add(name)) machine.Meter.Take(HashTable.EntryBytes);
     }
 
-    private static ProgramError Invalid(string message) => new(ErrorKind.TypeError, message);
+    private static ProgramError Invalid(ErrorText message) => new(ErrorKind.TypeError, message);
 }

@@ -17,13 +17,13 @@ internal sealed class CodeObject : LibraryObject
         { "co_argcount", static (ref call) => (long)Of(ref call).Positional },
         { "co_posonlyargcount", static (ref call) => (long)Of(ref call).PositionalOnly },
         { "co_kwonlyargcount", static (ref call) => CountKeywordOnly(Of(ref call)) },
-        { "co_nlocals", static (ref call) => Names(Of(ref call), isFree: false).Count },
+        { "co_nlocals", static (ref call) => Names(call.Meter, Of(ref call), isFree: false).Count },
         { "co_flags", static (ref call) => Flags(Of(ref call)) },
-        { "co_varnames", static (ref call) => Names(Of(ref call), isFree: false) },
-        { "co_freevars", static (ref call) => Names(Of(ref call), isFree: true) },
-        { "__repr__", "self, /", static (ref call) => call.NewString(
+        { "co_varnames", static (ref call) => Names(call.Meter, Of(ref call), isFree: false) },
+        { "co_freevars", static (ref call) => Names(call.Meter, Of(ref call), isFree: true) },
+        { "__repr__", "self, /", static (ref call) => call.Meter.Interpolate(
             $"<code object {Of(ref call).Name} at 0x{call.Machine.IdentityOf(call[0]):x}, " +
-            $"file \"{call.Machine.Program.Modules[Of(ref call).Module].File}\", line {FirstLine(ref call)}>") },
+            $"file \"{call.Machine.Program.Modules[Of(ref call).Module].File}\", line {FirstLine(ref call).Bits}>") },
         { "co_firstlineno", FirstLine },
         { "co_filename", static (ref call) => call.Machine.Program.Modules[Of(ref call).Module].File },
     };
@@ -45,6 +45,7 @@ internal sealed class CodeObject : LibraryObject
     /// <summary>
     /// The image records only the lines of statements, and the <c>def</c> and its decorators precede them.
     /// </summary>
+    [Prepaid("It charges for reading the module's whole source.")]
     private static Value FirstLine(ref NativeCall call)
     {
         FunctionCode code = Of(ref call);
@@ -68,13 +69,15 @@ internal sealed class CodeObject : LibraryObject
     private static FunctionCode Of(ref NativeCall call) => call.Object<CodeObject>(0)._body.Code;
 
     /// <summary>Lists variables in order, with <c>*args</c> after the keyword-only parameters.</summary>
-    private static TupleObject Names(FunctionCode code, bool isFree)
+    [Prepaid("It charges for sorting the variables, and takes the size of the tuple.")]
+    private static TupleObject Names(Meter meter, FunctionCode code, bool isFree)
     {
+        meter.Work(4 + 2L * code.Variables.Length);
         int rest = code.TakesRest ? code.Positional : -1;
         int behind = code.Parameters.Length - (code.TakesKeywords ? 1 : 0);
         int first = code.Parameters.Length;
         int end = first + code.Captures.Length;
-        return new TupleObject([.. code.Variables.Where(variable => isFree == (variable.Register >= first && variable.Register < end))
-            .OrderBy(variable => variable.Register == rest ? behind - 0.5 : variable.Register).Select(variable => (Value)variable.Name)]);
+        return meter.TakeObject(new TupleObject([.. code.Variables.Where(variable => isFree == (variable.Register >= first && variable.Register < end))
+            .OrderBy(variable => variable.Register == rest ? behind - 0.5 : variable.Register).Select(variable => (Value)variable.Name)]));
     }
 }

@@ -63,6 +63,7 @@ internal static class ExceptionMembers
     private static ExceptionObject Self(ref NativeCall call) => call.Object<ExceptionObject>(0);
 
     /// <summary>Defines attributes that default to one of the arguments, or to None.</summary>
+    [Bounded("It builds a static table.")]
     private static MemberTable Details(params ReadOnlySpan<(string Name, int Argument)> details)
     {
         var table = new MemberTable();
@@ -88,7 +89,7 @@ internal static class ExceptionMembers
         ReadOnlySpan<Value> arguments = call.Object<TupleObject>(1).Items;
         if (type == Classes.Of(ErrorKind.OSError) && arguments is [{ IsInteger: true } number, _, ..])
             type = Classes.Of(KindOf(number.Bits));
-        var exception = new ExceptionObject(type, arguments);
+        var exception = new ExceptionObject(type) { Arguments = call.Object<TupleObject>(1) };
         if (type.IsBuiltIn) Fill(ref call, exception);
         return exception;
     }
@@ -113,13 +114,14 @@ internal static class ExceptionMembers
         _ => ErrorKind.OSError,
     };
 
+    [Bounded("A location has at most six items, and the fourth keyword is rejected.")]
     private static void Fill(ref NativeCall call, ExceptionObject exception)
     {
         ReadOnlySpan<Value> arguments = (exception.Arguments = call.Object<TupleObject>(1)).Items;
         ClassObject type = exception.Class;
         if (arguments is [_, _, { IsNone: false } file, ..] && type.IsSubclassOf(Classes.Of(ErrorKind.OSError)))
         {
-            call.Machine.With(exception, "filename", file).Arguments = new TupleObject(arguments[..2]);
+            call.Machine.With(exception, "filename", file).Arguments = new TupleObject(arguments[0], arguments[1]);
             if (arguments.Length == 5) call.Machine.With(exception, "filename2", arguments[4]);
         }
         if (arguments is [_, { Ref: TupleObject place }] && type.IsSubclassOf(Classes.Of(ErrorKind.SyntaxError)))
@@ -136,12 +138,14 @@ internal static class ExceptionMembers
             string name = named.KeyAt(index).String!;
             if (name is not ("name" or "obj" or "path")
                 || call.Machine.FindMember(type, name).Ref is not PropertyObject)
-                throw new ProgramError(ErrorKind.TypeError, call.Machine.FindMember(type, "name").Ref is PropertyObject
-                    ? $"{type.Name}() got an unexpected keyword argument '{name}'" : $"{type.Name}() takes no keyword arguments");
+                throw call.Machine.FindMember(type, "name").Ref is PropertyObject
+                    ? new ProgramError(ErrorKind.TypeError, $"{type.Name}() got an unexpected keyword argument '{name}'")
+                    : new ProgramError(ErrorKind.TypeError, $"{type.Name}() takes no keyword arguments");
             call.Machine.With(exception, name, named.ItemAt(index));
         }
     }
 
+    [Bounded("It checks at most five arguments.")]
     private static void CheckUnicodeError(ClassObject type, ReadOnlySpan<Value> arguments)
     {
         ClassObject subject = type == Classes.Of(ErrorKind.UnicodeDecodeError) ? Classes.Bytes : Classes.Str;
@@ -160,13 +164,15 @@ internal static class ExceptionMembers
     private static ProgramError InvalidArgumentCount(string wanted, int given) =>
         new(ErrorKind.TypeError, $"function takes {wanted} arguments ({given} given)");
 
+    [Prepaid("It charges for the entries that it copies.")]
     private static Value SetTraceback(ref NativeCall call)
     {
         if (!call[1].IsNone && call[1].Ref is not TracebackObject)
             return call.Raise(ErrorKind.TypeError, "__traceback__ must be a traceback or None");
-        TracebackEntry[] entries = call[1].Ref is TracebackObject other ? [.. other.Exception.Traceback] : [];
-        call.Meter.Take(16L * entries.Length);
-        call.Work(entries.Length / 8);
+        List<TracebackEntry>? given = (call[1].Ref as TracebackObject)?.Exception.Traceback;
+        call.Meter.Take(ExceptionObject.EntryBytes * (given?.Count ?? 0));
+        call.Work((given?.Count ?? 0) / 8);
+        TracebackEntry[] entries = given is null ? [] : [.. given];
         Self(ref call).Traceback.Clear();
         // Only the entries are counted, so the list must not keep the room of a longer traceback.
         Self(ref call).Traceback.Capacity = entries.Length;

@@ -27,9 +27,9 @@ internal static class FunctionMembers
             static (ref call) => { Self(ref call).KeywordDefaults = call[1].Ref as DictObject; return Value.None; }
         },
         // The cells of the library's functions hold objects that the VM caches and trusts.
-        { "__closure__", static (ref call) => Self(ref call) is { Cells: { Length: > 0 } cells, Code: var code }
+        { "__closure__", static (ref call) => Self(ref call) is { Cells.Length: > 0, Code: var code }
             && (!call.Machine.Program.Modules[code.Module].IsLibrary || call.Machine.Program.Modules[code.Module].Name == "types")
-            ? call.Meter.TakeObject(new TupleObject([.. cells.Select(cell => (Value)cell)])) : Value.None },
+            ? call.Meter.TakeObject(new TupleObject([.. Self(ref call).Cells.Select(cell => (Value)cell)])) : Value.None },
         { "__code__", static (ref call) => new CodeObject(Self(ref call).Body) },
         {
             "__annotations__", Annotations,
@@ -48,7 +48,7 @@ internal static class FunctionMembers
         { "__parameters__", Parameters },
         { "__get__", "self, instance, owner=None, /", Get },
         { "__call__", "self, /, *args, **kwargs", Call },
-        { "__repr__", "self, /", static (ref call) => call.NewString(
+        { "__repr__", "self, /", static (ref call) => call.Meter.Interpolate(
             $"<function {Self(ref call).QualifiedName} at 0x{call.Machine.IdentityOf(call[0]):x}>") },
     };
 

@@ -62,7 +62,7 @@ internal static class PropertyMembers
 
     private static Value MissingAccessor(ref NativeCall call, string what)
     {
-        string name = Self(ref call).Getter.Ref is FunctionObject getter ? $"'{getter.Name}' " : "";
+        ErrorText name = Self(ref call).Getter.Ref is FunctionObject getter ? (ErrorText)$"'{getter.Name}' " : (ErrorText)"";
         return call.Raise(
             ErrorKind.AttributeError, $"property {name}of '{Classes.Of(call[1]).QualifiedName}' object has no {what}");
     }

@@ -14,11 +14,10 @@ internal static class SysMembers
         // Argument 0 is the program's name. Returns None past the last argument.
         { "argument", "index, /", static (ref call) => call.RequestFromHost(HostRequestKind.Argument, (int)call.Integer(0)) },
         { "exception", "", static (ref call) => call.Machine.Handled is { } exception ? exception : Value.None },
-        { "trace", "exception, /", static (ref call) => Lines(ref call, call.Machine.TraceOf(Traced(ref call))) },
+        { "trace", "exception, /", static (ref call) => Lines(ref call, call.Machine.TraceOf(ChargeForTraceback(ref call))) },
         { "stack", "", Stack },
         { "module", "name, /", static (ref call) => call.Machine.ModuleOf(call.Name(0)) is { } module ? module : Value.None },
-        { "modules", "", static (ref call) =>
-            new ListObject(call.Meter, [.. call.Machine.ImportedModules.Select(module => (Value)module)]) },
+        { "modules", "", Modules },
         { "can_import", "name, even_internal=False, /", ImportMembers.CanImport },
         { "is_package", "name, /", ImportMembers.IsPackage },
         { "begin_import", "name, again, /", ImportMembers.Begin },
@@ -35,6 +34,14 @@ internal static class SysMembers
         { "set_recursion_limit", "limit, /", SetRecursionLimit },
     };
 
+    private static Value Modules(ref NativeCall call)
+    {
+        call.Meter.Loop(call.Machine.Program.Modules.Length);
+        var modules = new ListObject(call.Meter);
+        foreach (ModuleObject module in call.Machine.ImportedModules) modules.Add(call.Meter, module);
+        return modules;
+    }
+
     private static Value Stack(ref NativeCall call)
     {
         call.Work(call.Machine.Depth);
@@ -48,6 +55,7 @@ internal static class SysMembers
         return Value.None;
     }
 
+    [Bounded("It copies at most MaxLoggerLength and MaxMessageLength characters.")]
     private static Value Log(ref NativeCall call)
     {
         const int MaxLoggerLength = 200, MaxMessageLength = 8192;
@@ -61,6 +69,7 @@ internal static class SysMembers
     /// <summary>
     /// Returns (file, line, function, source line or "", start column, end column) for each frame, outermost first.
     /// </summary>
+    [Prepaid("It takes the size of each function's name.")]
     private static ListObject Lines(ref NativeCall call, IEnumerable<TraceLine> trace)
     {
         var lines = new ListObject(call.Meter);
@@ -76,7 +85,7 @@ internal static class SysMembers
         return lines;
     }
 
-    private static ExceptionObject Traced(ref NativeCall call)
+    private static ExceptionObject ChargeForTraceback(ref NativeCall call)
     {
         ExceptionObject exception = call[0].Ref is TracebackObject traceback ? traceback.Exception : call.Object<ExceptionObject>(0);
         call.Meter.Loop(exception.Traceback.Count);
@@ -93,6 +102,7 @@ internal static class SysMembers
     /// <summary>Returns (code, line, source line) for each frame of user code, innermost first.</summary>
     private static Value Calls(ref NativeCall call)
     {
+        if (call[0].Ref is not (TracebackObject or GeneratorObject)) call.Meter.Loop(call.Machine.Depth);
         var calls = new ListObject(call.Meter);
         foreach ((int function, int instruction) in call.Machine.CallsOf(call[0]))
         {
@@ -109,9 +119,9 @@ internal static class SysMembers
 
     private static Value Suggest(ref NativeCall call)
     {
-        Value[] names = [.. call.Machine.ListNames(call[1]).Items];
-        call.Work(Suggestion.WorkFor(call.String(0), names.Length));
-        return Suggestion.For(call.String(0), names.Select(name => name.String!)) is { } near ? near : Value.None;
+        ListObject names = call.Machine.ListNames(call[1]);
+        call.Work(Suggestion.WorkFor(call.String(0), names.Count));
+        return Suggestion.For(call.String(0), names.Array.Take(names.Count).Select(name => name.String!)) is { } near ? near : Value.None;
     }
 
     private static Value SetRecursionLimit(ref NativeCall call)

@@ -28,8 +28,8 @@ internal static class TypeMembers
             static (ref call) => call.Machine.SetOwn(Self(ref call), "__type_params__", call[1])
         },
         { "__bases__", static (ref call) => Tuple(call.Meter, Self(ref call).Bases) },
-        { "__base__", static (ref call) => Self(ref call).Bases is [var first, ..] bases
-            ? Array.Find(bases, one => one.Mro is [.., { IsBuiltIn: true }, _]) ?? first : Value.None },
+        { "__base__", static (ref call) => Self(ref call).Bases is [var first, ..]
+            ? Array.Find(Self(ref call).Bases, one => one.Mro is [.., { IsBuiltIn: true }, _]) ?? first : Value.None },
         { "__mro__", static (ref call) => Tuple(call.Meter, Self(ref call).Mro) },
         { "mro", "self, /", static (ref call) => new ListObject(call.Meter, Tuple(call.Meter, Self(ref call).Mro).Items) },
         { "__subclasses__", "self, /", Subclasses },
@@ -57,6 +57,7 @@ internal static class TypeMembers
         if (call[3].Ref is not DictObject members) return WrongType(ref call, 3, "dict");
         // type("Name", (Abstract,), {}) delegates to the metaclass of Abstract.
         ClassObject metaclass = Self(ref call);
+        call.Meter.WorkInBulk(call.Object<TupleObject>(2).Count);
         foreach (Value parent in call.Object<TupleObject>(2).Items)
             if (parent.Ref is ClassObject { Class: var own } && own != metaclass && own.IsSubclassOf(metaclass)) metaclass = own;
         if (metaclass != Self(ref call) && Self(ref call) == Classes.Type) return call.Call(metaclass, call[1], call[2], call[3]);
@@ -70,9 +71,13 @@ internal static class TypeMembers
     private static Value WrongType(ref NativeCall call, int index, string wanted) =>
         call.Raise(ErrorKind.TypeError, $"type.__new__() argument {index} must be {wanted}, not {call.TypeNameAt(index)}");
 
-    private static Value Call(ref NativeCall call) =>
-        call.Machine.CallWith(call.Machine.PreludeFunction("construct"), call.Object<DictObject>(2),
-            [call[0], .. call.Object<TupleObject>(1).Items]);
+    [Prepaid("It charges for copying the arguments, whose tuple has been charged as memory.")]
+    private static Value Call(ref NativeCall call)
+    {
+        ReadOnlySpan<Value> arguments = call.Object<TupleObject>(1).Items;
+        call.Meter.Scan<Value>(arguments.Length);
+        return call.Machine.CallWith(call.Machine.PreludeFunction("construct"), call.Object<DictObject>(2), [call[0], .. arguments]);
+    }
 
     private static Value Rename(ref NativeCall call)
     {
@@ -97,6 +102,7 @@ internal static class TypeMembers
         return none;
     }
 
+    [Prepaid("It charges for each subclass or, for a built-in type, for each live object.")]
     private static Value Subclasses(ref NativeCall call)
     {
         ClassObject type = Self(ref call);
@@ -116,9 +122,11 @@ internal static class TypeMembers
     {
         ClassObject type = Self(ref call);
         string module = Own(ref call, "__module__", type.Module).String ?? "";
-        return call.NewString($"<class '{(module is "builtins" or "" ? "" : module + ".")}{type.QualifiedName}'>");
+        return module is "builtins" or ""
+            ? call.Meter.Interpolate($"<class '{type.QualifiedName}'>") : call.Meter.Interpolate($"<class '{module}.{type.QualifiedName}'>");
     }
 
+    [Prepaid("It takes the size of the tuple.")]
     private static TupleObject Tuple(Meter meter, ClassObject[] classes)
     {
         meter.Work(classes.Length / 16);

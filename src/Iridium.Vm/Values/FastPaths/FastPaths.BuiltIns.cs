@@ -71,6 +71,7 @@ internal static unsafe partial class FastPaths
     private static int LengthOfOther(ValueMachine machine, Value source) => source.Ref is string text ? machine.Meter.CodePoints.IsSimple(text) ? text.Length : -1
         : source.Object is { } item && !item.Class.Has(ClassTraits.Length) ? item.PlainLength : -1;
 
+    [Bounded("It tests at most FreeArguments classes.")]
     private static Value IsInstance(ValueMachine _, ref Value value, int __)
     {
         ClassObject own = Classes.Of(value);
@@ -115,6 +116,7 @@ internal static unsafe partial class FastPaths
 
     /// <summary><c>min</c> and <c>max</c>: the first argument that no later one beats.</summary>
     [MethodImpl(Inlined)]
+    [Bounded("Accepts allows at most FreeArguments arguments.")]
     private static Value Choose(ref Value first, int count, int better)
     {
         ref Value best = ref first;

@@ -28,6 +28,7 @@ internal static unsafe partial class FastPaths
 
     /// <summary>Sets the registers that follow the parameters: the captured cells, and variables that are not bound yet.</summary>
     [MethodImpl(Inlined)]
+    [Bounded("A frame has at most 255 registers.")]
     public static void FillFrame(ref Value first, FunctionObject function)
     {
         FunctionBody body = function.Body;
@@ -39,6 +40,7 @@ internal static unsafe partial class FastPaths
     /// <remarks>
     /// Arguments are reordered in the margin after the parameters, so a call that does not match is left unchanged.
     /// </remarks>
+    [Bounded("The signature is short, or it would have KeywordFuel.")]
     private static bool BindNames(ref Value first, FunctionObject function, int count, ReadOnlySpan<Value> names)
     {
         (int parameters, int positional) = (function.Body.FirstCell, count - names.Length);
@@ -52,6 +54,7 @@ internal static unsafe partial class FastPaths
 
     /// <summary>Sets the parameters that follow the positional arguments, from the keyword arguments and the defaults.</summary>
     /// <returns>False if one is missing, or a keyword is left over.</returns>
+    [Bounded("The signature is short, or it would have KeywordFuel, and there are no more names than parameters.")]
     public static bool TryFindParameters(ref Value parameters, FunctionObject function, int positional, ref Value named, ReadOnlySpan<Value> names)
     {
         FunctionCode code = function.Code;

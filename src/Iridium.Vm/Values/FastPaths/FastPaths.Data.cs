@@ -104,6 +104,7 @@ internal static unsafe partial class FastPaths
         Slice(machine, source, bounds, Unsafe.Add(ref bounds, 1), Unsafe.Add(ref bounds, 2), ValueMachine.IteratorBytes);
 
     /// <summary>Takes a slice of a string, list or tuple, if the step is None or -1 and the result is small enough to cost no fuel.</summary>
+    [Prepaid("It charges for the result, which has at most MaxBytes.")]
     public static Value Slice(ValueMachine machine, Value source, Value from, Value to, Value step, long extraBytes)
     {
         const int MaxBytes = 500;
@@ -131,6 +132,7 @@ internal static unsafe partial class FastPaths
 
         static int Bound(long index, int length, int shift) => (int)Math.Clamp(index < 0 ? index + length : index, -shift, length - shift) + shift;
 
+        [Bounded("The part has at most MaxBytes.")]
         static string Reverse(ReadOnlySpan<char> part) => string.Create(part.Length, part, static (reversed, part) =>
         {
             part.CopyTo(reversed);
@@ -138,11 +140,13 @@ internal static unsafe partial class FastPaths
         });
     }
 
+    [Bounded("The list has at most FreeItems items.")]
     public static ListObject? NewList(ValueMachine machine, ref Value first, int count) =>
         count <= FreeItems && machine.Meter.TryTakeFreely(ListObject.BytesFor(count))
             ? new ListObject(count == 0 ? [] : ToArray(MemoryMarshal.CreateReadOnlySpan(ref first, count))) : null;
 
     /// <summary>LIST before a loop that appends one item for each of an iterator's.</summary>
+    [Prepaid("TryTakeFreely charges for the capacity.")]
     public static ListObject? NewListFor(ValueMachine machine, Value iterator) =>
         ListObject.CapacityFor(iterator) is var capacity && machine.Meter.TryTakeFreely(ListObject.BytesFor(capacity))
             ? new ListObject(capacity == 0 ? [] : new Value[capacity]) { Length = 0 } : null;

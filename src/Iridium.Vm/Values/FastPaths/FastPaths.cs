@@ -20,12 +20,14 @@ internal static unsafe partial class FastPaths
     public static ref Value Item(Value[] items, int index) => ref Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(items), index);
 
     /// <summary>Copies between spans that do not overlap. For a few values, a loop is faster than the runtime's bulk copy.</summary>
+    [ChargedByCaller("The number of values.")]
     public static void CopyAll(ReadOnlySpan<Value> from, Span<Value> to)
     {
         if (from.Length > 6) from.CopyTo(to);
         else for (int index = 0; index < from.Length; index++) Initialize(ref to[index], from[index]);
     }
 
+    [ChargedByCaller("The new array.")]
     public static Value[] ToArray(ReadOnlySpan<Value> items)
     {
         var array = new Value[items.Length];
@@ -43,6 +45,7 @@ internal static unsafe partial class FastPaths
 
     /// <summary>Copies consecutive registers.</summary>
     [MethodImpl(Inlined)]
+    [Bounded("A frame has at most 255 registers.")]
     public static void CopyRange(ref Value to, ref Value from, int count)
     {
         for (nint index = 0; index < count; index++) Copy(ref Unsafe.Add(ref to, index), ref Unsafe.Add(ref from, index));

@@ -201,7 +201,7 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
         byte[] kept = new byte[Code.Length];
         for (int instruction = 0; instruction < kept.Length; instruction++)
         {
-            int count = Registers;
+            int count = Math.Clamp(live[instruction].End, Variables, Registers);
             while (count > Variables && !IsKept(instruction, count - 1)) count--;
             kept[instruction] = (byte)count;
         }

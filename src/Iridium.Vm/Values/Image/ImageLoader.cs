@@ -27,6 +27,8 @@ internal static class ImageLoader
         var globals = new GlobalCode[from.Count()];
         foreach (ref GlobalCode global in globals.AsSpan()) global = new GlobalCode(from.Text(), (int)from.Number());
         var modules = new ModuleCode[from.Count()];
+        foreach (GlobalCode global in globals)
+            if ((uint)global.Module >= (uint)modules.Length) throw from.Invalid($"a global of module {global.Module}");
         ILookup<int, (string, int)> slots = globals.Index().ToLookup(global => global.Item.Module, global => (global.Item.Name, global.Index));
         for (int number = 0; number < modules.Length; number++) modules[number] = from.Module(slots[number]);
         if (modules.Length == 0) throw from.Invalid("no module");
@@ -47,8 +49,6 @@ internal static class ImageLoader
         if ((long)length * InstructionBytes != code.Length)
             throw new ImageException(ImageErrorKind.CodeLength, 0,
                 $"The functions have {length} instructions together, and the code has {code.Length} bytes.");
-        foreach (GlobalCode global in globals)
-            if ((uint)global.Module >= (uint)modules.Length) throw from.Invalid($"a global of module {global.Module}");
         foreach (ModuleCode module in modules)
             if ((uint)module.Main >= (uint)functions.Length) throw from.Invalid($"a module that begins with function {module.Main}");
 

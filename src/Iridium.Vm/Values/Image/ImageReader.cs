@@ -12,6 +12,8 @@ internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes
     /// <summary>One meter for all sets of the image, with work in proportion to its size.</summary>
     private readonly Meter _meter = new(long.MaxValue / 4, seed: 0, maxWork: 100_000 + bytes.Length);
 
+    private int _itemsLeft = bytes.Length;
+
     /// <summary>Reads a constant, which is shared by all machines that run the image.</summary>
     public Value Constant(int depth = 0)
     {
@@ -73,13 +75,14 @@ internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes
             Documentation = (int)Signed(),
             Defaults = (int)Signed(),
             Start = start,
-            Length = Number(int.MaxValue, "the length of a function"),
+            Length = Number(int.MaxValue - start, "the length of a function"),
             Parameters = Many(from => from.Text()),
             Captures = [.. Bytes()],
             Variables = Many(from => (from.Text(), (byte)from.Number(254, "register"))),
             Handlers = Many(from => new HandlerRange(
                 (int)from.Number(), (int)from.Number(), (int)from.Number(), (byte)from.Number(254, "register"))),
         };
+        if (function.Captures.Length > 255) throw Invalid("a function with more cells than registers");
         return function with { Positions = Positions() };
     }
 
@@ -118,7 +121,10 @@ internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes
 
     private Value[] Constants(int depth)
     {
-        var items = new Value[Count()];
+        // Nested tuples could each claim all remaining bytes.
+        int count = Count();
+        if ((_itemsLeft -= count) < 0) throw Invalid("more items than bytes");
+        var items = new Value[count];
         foreach (ref Value item in items.AsSpan()) item = Constant(depth + 1);
         return items;
     }

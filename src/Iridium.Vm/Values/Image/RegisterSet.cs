@@ -1,9 +1,18 @@
+using System.Numerics;
+
 namespace Iridium.Vm.Values;
 
 /// <summary>A set of registers in a frame.</summary>
 internal struct RegisterSet
 {
     private ulong _0, _1, _2, _3;
+
+    /// <summary>The highest register plus one, or 0 for an empty set.</summary>
+    public readonly int End =>
+        _3 != 0 ? 256 - BitOperations.LeadingZeroCount(_3)
+        : _2 != 0 ? 192 - BitOperations.LeadingZeroCount(_2)
+        : _1 != 0 ? 128 - BitOperations.LeadingZeroCount(_1)
+        : 64 - BitOperations.LeadingZeroCount(_0);
 
     public readonly bool Contains(int register) => (Word(register) >> register & 1) != 0;
 

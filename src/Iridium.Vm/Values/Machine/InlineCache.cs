@@ -51,6 +51,9 @@ internal sealed class InlineCache
     /// <summary>The number of shapes that one instruction remembers.</summary>
     public const int MaxShapes = 8;
 
+    /// <summary>The number of caches, beyond the first of each instruction, that a machine keeps. Caches are not metered.</summary>
+    public const int MaxSuccessors = 32_768;
+
     /// <summary>The cache that matches no shape.</summary>
     public static readonly InlineCache Empty = new();
 
@@ -96,6 +99,7 @@ internal sealed class InlineCache
     public FunctionObject? Getter => Place == MemberPlace.Property ? Unsafe.As<PropertyObject>(Member.Ref!).Getter.Ref as FunctionObject : null;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    [Bounded("A chain has at most MaxShapes caches.")]
     public InlineCache? For(Shape shape)
     {
         InlineCache? cache = this;

@@ -5,6 +5,7 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Values;
 
 /// <summary>The members of built-in types, including inherited ones. Computed once per library.</summary>
+[Bounded("It holds only the library's tables, and builds each once.")]
 internal sealed class LibraryIndex
 {
     private static readonly ConditionalWeakTable<ILibrary, LibraryIndex> Known = [];

@@ -26,6 +26,7 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
     }
 
     /// <summary>Binds a valid call with keyword arguments that nothing collects. Any other call is left unchanged.</summary>
+    [Bounded("The library declares the parameters, and there are no more arguments than those.")]
     private bool TryBindNames(int window, int count, ReadOnlySpan<Value> names)
     {
         (int positional, int found) = (count - names.Length, 0);
@@ -51,10 +52,8 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
             return FillDefaults(machine.Stack.AsSpan(window, _parameters.Count), count);
 
         Span<Value> given = machine.CopyArguments(window, count, _parameters.Count);
-        Span<Value> bound = machine.Stack.AsSpan(window, _parameters.Count);
-        bound.Clear();
         int positional = count - names.Count;
-        FastPaths.CopyAll(given[..Math.Min(positional, _parameters.Positional)], bound);
+        Span<Value> bound = BindPositional(window, given[..positional]);
         if (_parameters.TakesRest)
         {
             ReadOnlySpan<Value> rest = positional > _parameters.Positional ? given[_parameters.Positional..positional] : default;
@@ -80,15 +79,29 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
                 return Fail($"{Name}() got an unexpected keyword argument '{name}'{note}");
             else if (_parameters.Names.Length == _parameters.PositionalOnly) return Fail($"{FullName}() takes no keyword arguments");
             else return Fail($"{(Name == "sorted" ? "sort" : Name)}() got an unexpected keyword argument '{name}'" +
-                Suggestion.Sentence(name, _parameters.Names.Skip(_parameters.PositionalOnly)));
+                $"{SuggestKeyword(name)}");
         }
         machine.ReleaseArguments();
         return FillDefaults(bound, bound.Length);
     }
 
+    /// <summary>Returns the parameters, of which only the positional arguments are bound.</summary>
+    [Bounded("The library declares the parameters.")]
+    private Span<Value> BindPositional(int window, ReadOnlySpan<Value> given)
+    {
+        Span<Value> bound = machine.Stack.AsSpan(window, _parameters.Count);
+        bound.Clear();
+        FastPaths.CopyAll(given[..Math.Min(given.Length, _parameters.Positional)], bound);
+        return bound;
+    }
+
+    [Bounded("The library declares the parameters, and a long name gets no suggestion.")]
+    private string SuggestKeyword(string name) => Suggestion.Sentence(name, _parameters.Names.Skip(_parameters.PositionalOnly));
+
     /// <summary>The name for errors. The caller of a type does not know about its <c>__new__</c>.</summary>
     private string Name => function.Name is "__new__" or "__init__" ? function.Owner : function.Name;
 
+    [Bounded("The library names its functions.")]
     private string FullName => function.Owner.Length > 0 && Name == function.Name ? $"{function.Owner}.{Name}" : Name;
 
     /// <summary>Messages do not count the receiver of a method.</summary>
@@ -99,6 +112,7 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
         names.Count > 0 && count > _parameters.Count && !_parameters.Collects && _parameters.Count > _parameters.PositionalOnly
         && machine.Library.NoteOnKeyword(FullName, names[0].String!) is null;
 
+    [Bounded("The library declares the parameters.")]
     private bool FillDefaults(Span<Value> bound, int given)
     {
         for (int place = given; place < bound.Length; place++) bound[place] = default;
@@ -112,6 +126,7 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
     }
 
     /// <summary>As in CPython, the wording depends on the function's signature.</summary>
+    [Bounded("The library declares the parameters and names the function.")]
     private bool InvalidArgumentCount(int given)
     {
         int self = Self;
@@ -137,7 +152,7 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
         return Fail($"{Name} expected {bound} argument{(shown == 1 ? "" : "s")}, got {given}");
     }
 
-    private bool Fail(string message)
+    private bool Fail(ErrorText message)
     {
         machine.Raise(ErrorKind.TypeError, message);
         return false;

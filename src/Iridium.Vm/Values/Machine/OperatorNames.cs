@@ -13,6 +13,7 @@ internal sealed record OperatorNames(string Symbol, string Method, string Reflec
 
     public static OperatorNames Of(Opcode opcode) => ByOpcode[(int)opcode]!;
 
+    [Bounded("It builds a static table.")]
     private static OperatorNames?[] MakeTable()
     {
         // Interned names are the same objects as those in the library's tables, which makes comparing them quick.

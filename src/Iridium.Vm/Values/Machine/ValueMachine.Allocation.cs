@@ -29,6 +29,7 @@ public sealed unsafe partial class ValueMachine
         return true;
     }
 
+    [Bounded("The items are registers, at most 255, and the set charges for adding them.")]
     private bool MakeSet(Op* op)
     {
         var set = new SetObject(Meter);
@@ -42,6 +43,7 @@ public sealed unsafe partial class ValueMachine
         return true;
     }
 
+    [Bounded("The pairs are registers, at most 255, and the dict charges for adding them.")]
     private bool MakeDict(Op* op)
     {
         var dict = new DictObject(Meter);
@@ -58,11 +60,12 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>Creates a function that captures cells from the current frame.</summary>
+    [Prepaid("It charges for the function and its cells.")]
     private bool MakeFunction(Op* op)
     {
         FunctionBody body = Program.Functions[op->D];
+        Meter.Take(FunctionBytes + 8 * body.Code.Captures.Length);
         CellObject[] cells = body.Code.Captures.IsEmpty ? [] : new CellObject[body.Code.Captures.Length];
-        Meter.Take(FunctionBytes + 8 * cells.Length);
         for (int index = 0; index < cells.Length; index++)
         {
             if (Register((ushort)(body.Code.Captures[index] * Op.Bytes)).Ref is not CellObject cell)
@@ -112,26 +115,39 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>JOIN: concatenates the parts of an f-string, which FORMAT has converted to strings.</summary>
+    [Prepaid("It charges for the result.")]
     private bool JoinParts(Op* op)
     {
         ReadOnlySpan<Value> parts = Registers(op, op->D);
+        long length = LengthOfParts(parts);
+        if (length < 0) return Throw(ErrorKind.SystemError, "JOIN of a value that is not a string");
+        if (length > MaxStringLength || !Meter.TryTake(StringBytes(length))) return ThrowMemory();
+        Register(op->A) = string.Create((int)length, parts, static (to, parts) => CopyParts(parts, to));
+        return true;
+    }
+
+    /// <returns>-1 if a part is not a string.</returns>
+    [Bounded("The parts are registers, at most 255.")]
+    private static long LengthOfParts(ReadOnlySpan<Value> parts)
+    {
         long length = 0;
         foreach (Value part in parts)
         {
-            if (part.Ref is not string text) return Throw(ErrorKind.SystemError, "JOIN of a value that is not a string");
+            if (part.Ref is not string text) return -1;
             length += text.Length;
         }
-        if (length > MaxStringLength || !Meter.TryTake(StringBytes(length))) return ThrowMemory();
-        Register(op->A) = string.Create((int)length, parts, static (to, parts) =>
+        return length;
+    }
+
+    [Amortized("It only fills a string that has been charged for.")]
+    private static void CopyParts(ReadOnlySpan<Value> parts, Span<char> to)
+    {
+        foreach (Value part in parts)
         {
-            foreach (Value part in parts)
-            {
-                string text = (string)part.Ref!;
-                text.CopyTo(to);
-                to = to[text.Length..];
-            }
-        });
-        return true;
+            string text = (string)part.Ref!;
+            text.CopyTo(to);
+            to = to[text.Length..];
+        }
     }
 
     internal Value BuiltIn(string name) => _index.FindBuiltIn(name) is { IsBound: true } value ? value : throw NoBuiltIn(name);

@@ -1,3 +1,6 @@
+using System.Runtime.InteropServices;
+using System.Text;
+
 namespace Iridium.Vm.Values;
 
 /// <remarks>Binds arguments to parameters. The TypeError messages match CPython's.</remarks>
@@ -79,6 +82,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>Clears what <see cref="CopyArguments"/> has copied, however the binding has ended. No recount sees the copies.</summary>
+    [Bounded("There are at most Margin copies.")]
     internal void ReleaseArguments()
     {
         _given.AsSpan(0, _givenCount).Clear();
@@ -86,6 +90,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>Returns the register of a parameter that can be passed by keyword, or -1.</summary>
+    [Bounded("A function has at most 255 parameters, and Bind charges for a long signature.")]
     private static int IndexOfParameter(FunctionCode code, string name)
     {
         for (int place = code.PositionalOnly; place < code.Parameters.Length; place++)
@@ -100,6 +105,7 @@ public sealed unsafe partial class ValueMachine
     /// <param name="given">
     /// The number of positional parameters that might be bound. The rest are treated as unbound.
     /// </param>
+    [Bounded("A function has at most 255 parameters, and Bind charges for a long signature.")]
     private bool FillDefaults(FunctionObject function, int window, int given)
     {
         FunctionCode code = function.Body.Code;
@@ -115,6 +121,7 @@ public sealed unsafe partial class ValueMachine
         return isWhole || Missing(function, window, "positional", 0, code.Positional);
     }
 
+    [Bounded("A function has at most 255 parameters, and Bind charges for a long signature.")]
     private bool FillKeywordDefaults(FunctionObject function, Span<Value> parameters)
     {
         FunctionCode code = function.Body.Code;
@@ -134,6 +141,7 @@ public sealed unsafe partial class ValueMachine
         return Missing(function, "keyword-only", names);
     }
 
+    [Bounded("A function has at most 255 parameters, and Bind charges for a long signature.")]
     private bool Missing(FunctionObject function, int window, string kind, int first, int end)
     {
         var names = new List<string>();
@@ -144,15 +152,24 @@ public sealed unsafe partial class ValueMachine
 
     private bool Missing(FunctionObject function, string kind, List<string> names)
     {
-        string[] quoted = [.. names.Select(name => $"'{name}'")];
-        string list = quoted.Length switch
-        {
-            1 => quoted[0],
-            2 => $"{quoted[0]} and {quoted[1]}",
-            _ => $"{string.Join(", ", quoted[..^1])}, and {quoted[^1]}",
-        };
+        ErrorText list = names.Count == 1 ? (ErrorText)$"'{names[0]}'"
+            : (ErrorText)$"{Quote(CollectionsMarshal.AsSpan(names)[..^1])}{(names.Count > 2 ? "," : "")} and '{names[^1]}'";
         return Throw(ErrorKind.TypeError, $"{function.QualifiedName}() missing {names.Count} required {kind} " +
             $"argument{(names.Count == 1 ? "" : "s")}: {list}");
+    }
+
+    /// <summary>Lists names for an error message.</summary>
+    [Bounded("It stops after MaxLength characters.")]
+    private static string Quote(ReadOnlySpan<string> names)
+    {
+        const int MaxLength = 2000;
+        var list = new StringBuilder();
+        foreach (string name in names)
+        {
+            if (list.Length >= MaxLength) break;
+            list.Append(list.Length == 0 ? "'" : ", '").Append(name, 0, Math.Min(name.Length, MaxLength)).Append('\'');
+        }
+        return list.ToString();
     }
 
     private bool Duplicate(FunctionObject function, string name) =>
@@ -171,18 +188,26 @@ public sealed unsafe partial class ValueMachine
         return Throw(ErrorKind.TypeError, $"{function.QualifiedName}() takes {takes} positional argument{plural} but {were}");
     }
 
+    [Prepaid("It charges for the signature, and Bind has charged for comparing each keyword with it.")]
     private bool Unexpected(FunctionObject function, string name, TupleObject names)
     {
         FunctionCode code = function.Body.Code;
         // Covers the suggestion, which computes the edit distance to every parameter.
         Meter.Work(Suggestion.WorkFor(name, code.Parameters.Length) + 16 * function.Body.KeywordFuel);
-        string misplaced = string.Join(
-            ", ", code.Parameters.Take(code.PositionalOnly).Intersect(names.Items.ToArray().Select(given => given.String)));
+        string misplaced = string.Join(", ", code.Parameters.Take(code.PositionalOnly).Where(IsGiven));
         if (misplaced.Length > 0)
             return Throw(ErrorKind.TypeError,
                 $"{function.QualifiedName}() got some positional-only arguments passed as keyword arguments: '{misplaced}'");
         string hint = Suggestion.Sentence(name, code.Parameters.Where((_, place) => place >= code.PositionalOnly && !Collects(code, place)));
         hint = Library.NoteOnKeyword(function.QualifiedName, name) ?? hint;
         return Throw(ErrorKind.TypeError, $"{function.QualifiedName}() got an unexpected keyword argument '{name}'{hint}");
+
+        // A keyword can be very long, so it is compared and not hashed.
+        bool IsGiven(string parameter)
+        {
+            foreach (Value given in names.Items)
+                if (given.String == parameter) return true;
+            return false;
+        }
     }
 }

@@ -5,6 +5,9 @@ namespace Iridium.Vm.Values;
 /// <remarks>Fills the inline caches. A lookup that has a price is never cached.</remarks>
 public sealed unsafe partial class ValueMachine
 {
+    /// <summary>The number of caches beyond the first of each instruction.</summary>
+    private int _successors;
+
     /// <summary>Returns an instruction's cache for a receiver, and creates it if necessary.</summary>
     private InlineCache CacheFor(Op* op, Value target)
     {
@@ -19,13 +22,18 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>Gives an instruction an empty cache. A miss is free, so one that has too many shapes reuses a cache and makes no garbage.</summary>
+    [Bounded("A page has a fixed length.")]
     private InlineCache NewCache(Op* op, Shape? shape)
     {
         ref InlineCache[] page = ref Caches[op->E >> InlineCache.PageBits];
         if (page == InlineCache.EmptyPage) page = [.. page];
         ref InlineCache first = ref page[op->E & (page.Length - 1)];
         if (first == InlineCache.Empty) first = new InlineCache();
-        else if (first.Successors + 1 < InlineCache.MaxShapes) first = new InlineCache { Next = first, Successors = (byte)(first.Successors + 1) };
+        else if (first.Successors + 1 < InlineCache.MaxShapes && _successors < InlineCache.MaxSuccessors)
+        {
+            first = new InlineCache { Next = first, Successors = (byte)(first.Successors + 1) };
+            _successors++;
+        }
         else first.Clear();
         first.Shape = shape;
         return first;
@@ -132,7 +140,14 @@ public sealed unsafe partial class ValueMachine
     {
         // For the pages that have to be allocated again.
         Meter.Work(16 + Caches.Length);
+        DropInlineCaches();
+    }
+
+    [Bounded("There is one page for every 64 caches of the image.")]
+    private void DropInlineCaches()
+    {
         Array.Fill(Caches, InlineCache.EmptyPage);
+        _successors = 0;
     }
 
     /// <summary>Lets SETATTR store into the instance's slot, if the class has no say in the assignment.</summary>

@@ -67,18 +67,18 @@ public sealed unsafe partial class ValueMachine
         if (callee.Ref is NativeFunction { TakesClass: false } small && small.NeedsOnlyDefaults(count, FewArguments.Count))
             return RunWithFewArguments(kind, small, arguments);
         EnsureStack(window + count);
-        FastPaths.CopyAll(arguments, Stack.AsSpan(window));
+        PlaceArguments(arguments, window);
         if (count < FreeArguments && callee.Ref is FunctionObject function) return Enter(kind, function, window, count, TupleObject.Empty);
         if (count < FreeArguments && callee.Ref is NativeFunction native) return Run(kind, native, window, count, TupleObject.Empty);
         return Invoke(kind, callee, window, count, TupleObject.Empty);
     }
 
+    [Prepaid("It charges for each name, and the callee does not keep their array.")]
     private bool Invoke(ReturnKind kind, Value callee, ReadOnlySpan<Value> arguments, DictObject? keywords)
     {
         if (keywords is not { Count: > 0 and var named }) return Invoke(kind, callee, arguments);
         int window = Frames[Depth].Top;
         EnsureStack(window + arguments.Length + named);
-        FastPaths.CopyAll(arguments, Stack.AsSpan(window));
         // Each name is hashed, or compared with the parameters.
         Meter.Work(named * (1L + (callee.Ref is FunctionObject { Code.Parameters.Length: var parameters } ? parameters / 16 : 4)));
         var names = new Value[named];
@@ -90,8 +90,13 @@ public sealed unsafe partial class ValueMachine
             if (names[at].String is null) return Throw(ErrorKind.TypeError, "keywords must be strings");
             Stack[window + arguments.Length + at++] = keywords.ItemAt(index);
         }
+        PlaceArguments(arguments, window);
         return Invoke(kind, callee, window, arguments.Length + named, new TupleObject(names));
     }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    [Amortized("From FreeArguments on, the Invoke that follows at once charges for them.")]
+    private void PlaceArguments(ReadOnlySpan<Value> arguments, int window) => FastPaths.CopyAll(arguments, Stack.AsSpan(window));
 
     /// <param name="kind">How the instruction at <see cref="Next"/> consumes the result.</param>
     /// <param name="callee">Any value.</param>
@@ -134,11 +139,13 @@ public sealed unsafe partial class ValueMachine
     /// <summary>
     /// Returns a hint for code that has <c>import datetime</c> but needs <c>from datetime import datetime</c>.
     /// </summary>
+    [Bounded("A module's name is short; see ModuleMembers.Describe.")]
     private string SuggestCall(Value callee) =>
         callee.Ref is ModuleObject module && FindInModule(module, module.Name).Ref is FunctionObject or NativeFunction or ClassObject
             ? $". Did you mean: '{module.Name}.{module.Name}(...)'?" : "";
 
     /// <summary>Inserts an argument before the others.</summary>
+    [Amortized("From FreeArguments on, Invoke has charged for each step that moves the arguments.")]
     private void PutFirst(Value value, int window, int count)
     {
         EnsureStack(window + count + 1);
@@ -163,6 +170,7 @@ public sealed unsafe partial class ValueMachine
         return body.MakesGenerator ? MakeGenerator(kind, body, window) : Push(kind, window, body.Registers) && Begin(body);
     }
 
+    [Bounded("A frame has at most 255 registers, and NewGenerator charges for them.")]
     private bool MakeGenerator(ReturnKind kind, FunctionBody body, int window)
     {
         var registers = new Value[body.Registers];
@@ -210,6 +218,7 @@ public sealed unsafe partial class ValueMachine
     /// <summary>
     /// Library frames do not count. The result must not depend on the array's capacity, which snapshots do not record.
     /// </summary>
+    [Bounded("The array doubles, and the depth is at most twice MaxRecursion.")]
     private bool TryMakeRoomForFrame()
     {
         int library = 0;
@@ -240,6 +249,7 @@ public sealed unsafe partial class ValueMachine
         if (Depth >= limit) CountLibraryFrames();
     }
 
+    [Bounded("The depth is at most twice MaxRecursion, and a program's own calls charge for it.")]
     private void CountLibraryFrames()
     {
         for (int depth = 2; depth <= Depth; depth++)
@@ -301,6 +311,7 @@ public sealed unsafe partial class ValueMachine
         if (top + Margin > Stack.Length) GrowStack(top);
     }
 
+    [Bounded("The array doubles, up to half the memory limit.")]
     private void GrowStack(int top)
     {
         // Registers are not counted with the heap, so they get half as much again.

@@ -104,6 +104,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    [Bounded("The library declares the parameters.")]
     private bool CompleteInLocals(Op* op, NativeFunction native, Value* result, Value* first, int count)
     {
         for (; count < native.ParameterCount; count++) Locals.Store(first + count, native.Parameters.Defaults[count]);
@@ -116,6 +117,7 @@ public sealed unsafe partial class ValueMachine
 
     /// <summary>Like <see cref="PerformNative"/>, for a function that creates a generator or coroutine.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
+    [Bounded("A frame has at most 255 registers, and NewGenerator charges for them.")]
     internal bool PerformGeneratorCall(Op* op, Value* callee, Value* first, int count)
     {
         var function = Unsafe.As<FunctionObject>(callee->Ref!);

@@ -68,24 +68,22 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Returns an error message if the class has abstract methods; otherwise null.</summary>
     internal string? FindAbstract(ClassObject type)
     {
-        // The check is free for a concrete class, because how often it runs depends on caches that a restored machine
-        // lacks.
-        List<string> names = [];
         Value methods = type.Attributes?.Get("__abstractmethods__") ?? default;
-        // An empty table has no deleted entries.
-        (methods.Ref as HashTable)?.ChargeForDeletedEntries(Meter);
-        IteratorObject? items = IteratorObject.Over(methods);
-        for (var free = Meter.Unlimited(); items is not null && items.TryNext(free, out Value name);)
+        // A restored machine repeats the check, so only a result that is free and cannot change is remembered.
+        type.IsConcrete = methods.Ref is null or TupleObject { Count: 0 } or SetObject { IsFrozen: true, Count: 0 };
+        if (type.IsConcrete || IteratorObject.Over(methods) is not { } items) return null;
+        var names = new MeteredList<string>(Meter);
+        while (items.TryNext(Meter, out Value name))
         {
-            Meter.Take(StringBytes(name.String?.Length ?? 0));
-            Meter.Work(1);
-            names.Add($"'{name.String}'");
+            // For sorting.
+            Meter.Work(16 + (name.String?.Length ?? 0) / 8);
+            names.Add(name.String ?? "");
         }
-        string[] missing = [.. names.Order(StringComparer.Ordinal)];
-        type.IsConcrete = missing.Length == 0;
-        return missing.Length == 0 ? null
-            : $"Can't instantiate abstract class {type.Name} without an implementation for abstract method" +
-                $"{(missing.Length == 1 ? "" : "s")} {string.Join(", ", missing)}";
+        if (names.Count == 0) return null;
+        names.Items.Sort(StringComparer.Ordinal);
+        ErrorText message = $"Can't instantiate abstract class {type.Name} without an implementation for abstract method" +
+            $"{(names.Count == 1 ? "" : "s")} {Quote(names.Items)}";
+        return message.ToString();
     }
 
     /// <summary>Calls a class: <c>__new__</c> creates the object and <c>__init__</c> initializes it.</summary>
@@ -135,5 +133,5 @@ public sealed unsafe partial class ValueMachine
         return Enter(ReturnKind.Construct, initializer, window, count + 1, names);
     }
 
-    private bool ThrowAbout(string before, ClassObject type, string after) => Throw(ErrorKind.TypeError, before + type.Name + after);
+    private bool ThrowAbout(string before, ClassObject type, string after) => Throw(ErrorKind.TypeError, $"{before}{type.Name}{after}");
 }

@@ -27,7 +27,7 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     internal Exception? NativeFault { get; set; }
 
-    private bool Throw(ErrorKind kind, string message) => Throw(NewError(kind, message));
+    private bool Throw(ErrorKind kind, ErrorText message) => Throw(NewError(kind, message.ToString()));
 
     private bool ThrowMemory() => Throw(ExceptionObject.OutOfMemory());
 
@@ -35,7 +35,7 @@ public sealed unsafe partial class ValueMachine
     /// <returns>Always false: the machine continues at a handler or stops.</returns>
     internal bool Throw(ExceptionObject exception)
     {
-        if (exception.Traceback.Count == 0) LastRaised = exception.Class;
+        if (exception.Traceback.Count == 0) LastRaised = exception.Class.Name;
         if (Handled is { } handled && handled != exception)
         {
             // If the exception is already in the context chain, cut the chain there to avoid a cycle. A half-speed
@@ -43,7 +43,7 @@ public sealed unsafe partial class ValueMachine
             ExceptionObject one = handled, slow = handled;
             for (int step = 0; one.Context is { } next && next != slow && next != exception; one = next, step++)
             {
-                Meter.Debt++;
+                Meter.Work(1);
                 if (step % 2 == 1) slow = slow.Context!;
             }
             if (one.Context == exception) one.Context = null;
@@ -78,8 +78,8 @@ public sealed unsafe partial class ValueMachine
         {
             if (_handling == 0) return null;
             int depth = Depth;
-            while (Frames[depth].Handled is null) depth--;
-            Meter.Debt += (Depth - depth) / 16;
+            while (Frames[depth].Handled is null)
+                if ((Depth - --depth) % 16 == 0) Meter.Work(1);
             return Frames[depth].Handled;
         }
     }
@@ -92,7 +92,7 @@ public sealed unsafe partial class ValueMachine
         if (!MayBeCaught(exception)) return EndWithUncaught(exception, isAgain);
         while (Depth > 0)
         {
-            Meter.Debt++;
+            Meter.Work(1);
             FunctionBody body = Function;
             int instruction = (int)(Next - body.Start);
             if (!isAgain) Trace(exception, body, instruction);
@@ -112,17 +112,23 @@ public sealed unsafe partial class ValueMachine
                 ErrorKind end = generator.IsAsynchronous && exception.Class.IsSubclassOf(Classes.Of(ErrorKind.StopAsyncIteration))
                     ? ErrorKind.StopAsyncIteration : ErrorKind.StopIteration;
                 if (exception.Class.IsSubclassOf(Classes.Of(end)))
-                    exception = new ExceptionObject(Classes.Of(ErrorKind.RuntimeError), $"{generator.Noun} raised {end}")
+                {
+                    ErrorText message = $"{generator.Noun} raised {end}";
+                    exception = new ExceptionObject(Classes.Of(ErrorKind.RuntimeError), message.ToString())
                     {
                         Cause = exception, Context = exception, SuppressContext = true,
                     };
+                }
             }
+            // A failed import can be retried.
+            if (Frames[Depth].Kind == ReturnKind.Module && Program.Modules[body.Code.Module].Main == body.Number) Modules[body.Code.Module] = null;
             if (IsExpected(Pop(), exception, out bool done)) return Continue(done);
         }
         return EndWithUncaught(exception);
     }
 
     /// <summary>Adds a frame to a traceback. A program can keep an exception that no handler receives, such as one that ends a loop.</summary>
+    [Amortized("It adds one entry, and charges for it.")]
     private void Trace(ExceptionObject exception, FunctionBody body, int instruction)
     {
         Meter.Receive(ExceptionObject.EntryBytes);
@@ -148,7 +154,7 @@ public sealed unsafe partial class ValueMachine
             || exception.Class == Classes.Of(ErrorKind.GeneratorExit);
         for (int depth = Depth; depth > 0; at = Frames[depth--].Call)
         {
-            Meter.Debt++;
+            Meter.Work(1);
             FunctionBody body = Program.FunctionAt(at);
             if (HandlerAt(body, (int)(at - body.Start)) is not null) return true;
             if (isEnd && Frames[depth].Kind is ReturnKind.Next or ReturnKind.Delegate or ReturnKind.Close
@@ -159,6 +165,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>Ends the program with an uncaught exception, after letting the program describe it.</summary>
+    [Amortized("MayBeCaught has charged for each frame.")]
     private bool EndWithUncaught(ExceptionObject exception, bool isAgain = false)
     {
         Op* at = Next;
@@ -234,11 +241,6 @@ public sealed unsafe partial class ValueMachine
                 || exception.Class == Classes.Of(ErrorKind.StopIteration):
                 done = Finish(ReturnKind.Store, exception.Arguments.Count > 0 ? exception.Arguments[0] : Value.None);
                 return true;
-            case ReturnKind.Module:
-                // A failed import can be retried.
-                for (int number = 0; number < Modules.Length; number++)
-                    if (Program.Modules[number].Main == exception.Traceback[^1].Function) Modules[number] = null;
-                return false;
             default:
                 return false;
         }

@@ -84,6 +84,7 @@ public sealed unsafe partial class ValueMachine
     private bool ThrowEnd() => Throw(new ExceptionObject(Classes.Of(ErrorKind.StopAsyncIteration)));
 
     /// <summary>Raises an exception at a generator's suspension point.</summary>
+    [Amortized("GoTo charges an instruction for each level.")]
     private bool ThrowInto(ReturnKind kind, GeneratorObject generator, ExceptionObject exception)
     {
         while (true)
@@ -148,6 +149,7 @@ public sealed unsafe partial class ValueMachine
 
     /// <summary>The fast path of NEXT: starts a generator, or resumes one that is not handling an exception.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
+    [Amortized("TryReopen charges an instruction for each level, and the loop ends with the slice.")]
     internal bool TryResume(GeneratorObject generator, Op* op, long budget)
     {
         if (!TryReopen(ReturnKind.Next, generator, op, budget)) return false;
@@ -230,12 +232,14 @@ public sealed unsafe partial class ValueMachine
 
     /// <summary>The fast path of YIELD, when the resumer is a loop or <c>next</c>, directly or through <c>yield from</c>.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
+    [Amortized("It suspends every frame that it passes, and resuming each has cost an instruction.")]
     internal bool TryYield(Op* op, long budget)
     {
+        // An asynchronous generator yields only to the frame below it, however many others await that one.
+        if (Frames[Depth].Generator is not { IsAsynchronous: false }) return false;
         int outermost = Depth;
         while (Frames[outermost].Kind == ReturnKind.Delegate) outermost--;
-        if (Frames[Depth].Generator is not { IsAsynchronous: false } || Frames[outermost] is not { Kind: ReturnKind.Next or ReturnKind.Store, Generator: not null })
-            return false;
+        if (Frames[outermost] is not { Kind: ReturnKind.Next or ReturnKind.Store, Generator: not null }) return false;
         Value item = Register(op->B);
         Next = op;
         Budget = budget;
@@ -245,6 +249,7 @@ public sealed unsafe partial class ValueMachine
         return true;
     }
 
+    [Amortized("It suspends every frame that it passes, and resuming each has cost an instruction.")]
     private bool YieldOut(Value value)
     {
         while (Frames[Depth].Kind == ReturnKind.Delegate) Suspend();

@@ -34,6 +34,7 @@ public sealed unsafe partial class ValueMachine
     internal void BeginTopLevelCode() => Begin(new FunctionObject(Program.Functions[Program.Modules[0].Main], []));
 
     /// <summary>Drops the program's variables, so that they can be collected before a replacement for this machine is restored.</summary>
+    [Bounded("Only the host calls it, and the stack has at most half the memory limit.")]
     internal void Discard()
     {
         Globals.AsSpan().Clear();
@@ -48,20 +49,23 @@ public sealed unsafe partial class ValueMachine
     /// Drops the references by which dead registers and caches keep unreachable objects alive. A snapshot holds none of them, so the
     /// program cannot observe this. Call it only between slices.
     /// </summary>
+    [Bounded("Only the host calls it, and the stack has at most half the memory limit.")]
     internal void ReleaseGarbage()
     {
         _native = default;
         ClearDeadSlots();
         InvalidateLookups();
-        Array.Fill(Caches, InlineCache.EmptyPage);
+        DropInlineCaches();
         Array.Clear(_given);
         ReleaseOutcome();
         Meter.DropCaches();
     }
 
+    [Bounded("Only the host asks, and the depth is at most twice MaxRecursion.")]
     private bool IsReporting => Array.FindIndex(Frames, 0, Depth + 1, static frame => frame.Kind == ReturnKind.Report) >= 0;
 
     /// <summary>Drops the call in progress. No handler runs, and the variables stay as they are.</summary>
+    [Bounded("Only the host calls it, and the stack has at most half the memory limit.")]
     internal void Abandon()
     {
         if (IsReporting) LimitRecursion(RecursionLimit - ReportDepth);

@@ -5,8 +5,9 @@ namespace Iridium.Vm.Values;
 /// <remarks>Introspection of objects and frames for programs, debuggers and tracebacks.</remarks>
 public sealed unsafe partial class ValueMachine
 {
-    /// <summary>The class of the latest exception that was raised for the first time. It is for debuggers, and is not part of a snapshot.</summary>
-    internal ClassObject? LastRaised { get; set; }
+    /// <summary>The class name of the latest exception that was raised for the first time. It is for debuggers, and is not part of a snapshot.</summary>
+    /// <remarks>The class itself would keep its members alive without being counted.</remarks>
+    internal string? LastRaised { get; set; }
 
     /// <summary>Implements <c>id()</c>. Objects are numbered on first use.</summary>
     internal long IdentityOf(Value value)
@@ -50,6 +51,7 @@ public sealed unsafe partial class ValueMachine
     internal Value[] NamesOf(Value value) => CollectNames(value, payer: null);
 
     /// <summary>Returns the names of a user module's variables that are short enough to be suggested. Unlike their values, they need no copy.</summary>
+    [Bounded("Only the host calls it, for a suggestion, and it copies nothing.")]
     internal IEnumerable<string> VariableNamesOf(ModuleObject module)
     {
         IEnumerable<string?> declared = from variable in Program.Modules[module.Number].Globals where Globals[variable.Slot].IsBound select variable.Name;
@@ -57,35 +59,48 @@ public sealed unsafe partial class ValueMachine
         return declared.Concat(added).OfType<string>().Where(name => name.Length <= 2 * Suggestion.MaxNameLength);
     }
 
+    [Prepaid("It charges for each class and each table of names. Without a payer, it takes at most MaxCandidates from tables.")]
     private Value[] CollectNames(Value value, Meter? payer)
     {
+        ClassObject[] order = value.Ref is ModuleObject ? [] : (value.Ref as ClassObject ?? Classes.Of(value)).Mro;
+        payer?.Work(4 * order.Length);
         var names = new SortedSet<string>(StringComparer.Ordinal);
         if (value.Ref is InstanceObject { Attributes: null } instance) names.UnionWith(instance.Shape.Names);
         else if (payer is null && value.Ref is ModuleObject { IsLibrary: false, Number: not ModuleObject.Dynamic } own) names.UnionWith(VariableNamesOf(own).Take(Suggestion.MaxCandidates));
-        else if (payer is null && value.Ref is ModuleObject { Attributes: { End: > Suggestion.MaxCandidates } many }) AddKeys(names, payer, many);
-        else if (value.Ref is ModuleObject module) AddKeys(names, payer, GlobalsOf(module, payer ?? Meter.Unlimited()));
+        else if (payer is null && value.Ref is ModuleObject native) AddNativeNames(names, native);
+        else if (value.Ref is ModuleObject module) AddKeys(names, payer, GlobalsOf(module, payer));
         else if (value.Ref is DictObject record && record.Class == Classes.Record) AddKeys(names, payer, record);
         else if (value.Ref is HeapObject { Attributes: { } attributes }) AddKeys(names, payer, attributes);
         else if (value.Ref is BoundMethod { Function.Ref: FunctionObject { Attributes: { } marks } })
             AddKeys(names, payer, marks);
         bool listsAll = Array.TrueForAll(OptionalAttributes.OfAllObjects, HasOptional);
-        foreach (ClassObject type in value.Ref is ModuleObject ? [] : (value.Ref as ClassObject ?? Classes.Of(value)).Mro)
+        foreach (ClassObject type in order)
         {
             if (type == Classes.Object) names.UnionWith(["__class__", "__doc__"]);
             if (type == Classes.Object && listsAll) names.UnionWith(OptionalAttributes.OfAllObjects);
             if (type.Allows("__weakref__") && listsAll) names.Add("__weakref__");
             if (type is { IsBuiltIn: false, Slots: null } || type == Classes.Function) names.Add("__dict__");
+            if (type.IsBuiltIn) payer?.Work(_index.Of(type).Count);
             if (type.IsBuiltIn) names.UnionWith(_index.Of(type).Keys);
             else AddKeys(names, payer, type.Attributes!);
         }
         return [.. names.Select(name => (Value)name)];
     }
 
+    /// <summary>For a suggestion. A copy of the module's variables would hash their names, however long those are.</summary>
+    [Bounded("The library decides the members, and AddKeys takes at most MaxCandidates short names.")]
+    private void AddNativeNames(SortedSet<string> names, ModuleObject module)
+    {
+        names.UnionWith(MembersOf(module).Keys.Where(name => !IsIntrinsic(module, name)).Append("__name__"));
+        if (module.Attributes is { } attributes) AddKeys(names, payer: null, attributes);
+    }
+
+    [Prepaid("It charges for each name and its length.")]
     private static void AddKeys(SortedSet<string> names, Meter? payer, DictObject from)
     {
         int end = payer is null ? Math.Min(from.End, Suggestion.MaxCandidates - names.Count) : from.End;
-        // Sorting costs about eight instructions per name. The first few are free.
-        payer?.Work(end / 64 * 512L);
+        // Sorting costs about eight instructions per name. Many classes can repeat the same few names, so none is free.
+        payer?.Work(8L * end);
         for (int index = 0; index < end; index++)
         {
             if (!from.IsAt(index) || from.KeyAt(index).String is not { } name) continue;
@@ -95,6 +110,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>Returns an exception's traceback, outermost first, without library frames.</summary>
+    [ChargedByCaller("The entries of the traceback.")]
     internal IEnumerable<TraceLine> TraceOf(ExceptionObject exception)
     {
         for (int index = exception.Traceback.Count - 1; index >= 0; index--)
@@ -105,6 +121,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>Returns the active calls, outermost first, without library frames.</summary>
+    [ChargedByCaller("The depth.")]
     internal List<TraceLine> TraceCalls()
     {
         var lines = new List<TraceLine>();
@@ -118,6 +135,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>Returns the frames of a traceback or generator, or else the active frames, innermost first.</summary>
+    [ChargedByCaller("The depth, for the active frames.")]
     internal List<TracebackEntry> CallsOf(Value source)
     {
         if (source.Ref is TracebackObject traceback) return traceback.Exception.Traceback;
@@ -145,6 +163,7 @@ public sealed unsafe partial class ValueMachine
     internal int Instruction => (int)(Next - Program.Ops);
 
     /// <summary>A copy of the registers of the current frame.</summary>
+    [Bounded("A frame has at most 255 registers.")]
     internal Value[] CurrentRegisters => [.. Enumerable.Range(0, CountRegisters(Depth)).Select(register => RegisterOf(Depth, register))];
 
     /// <summary>Whether the next instruction is an unconditional jump.</summary>
@@ -166,7 +185,7 @@ public sealed unsafe partial class ValueMachine
         {
             for (int depth = Depth; depth > 1; depth--)
             {
-                Meter.Debt++;
+                Meter.Work(1);
                 ModuleCode module = Program.Modules[Program.FunctionAt(Frames[depth].Call).Code.Module];
                 if (!module.IsLibrary) return module.Name;
             }
@@ -181,6 +200,7 @@ public sealed unsafe partial class ValueMachine
         FunctionBody body = Program.FunctionAt(at);
         if ((body.Code.Kind & FunctionKind.Module) != 0) return GlobalsOf(ModuleAt(body.Code.Module), payer);
         if ((body.Code.Kind & FunctionKind.ClassBody) != 0 && RegisterOf(depth, 0).Ref is DictObject space) return space;
+        (payer ?? Meter).Work(body.Code.Variables.Length / 16);
         var locals = new DictObject(payer ?? Meter);
         foreach ((string name, byte register) in body.Code.Variables)
         {

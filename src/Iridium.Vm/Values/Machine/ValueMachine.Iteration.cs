@@ -141,6 +141,7 @@ public sealed unsafe partial class ValueMachine
     /// <summary>
     /// Reserves memory up front, so that a huge range raises MemoryError instead of aborting the program.
     /// </summary>
+    [Prepaid("It charges for the array and for filling it.")]
     private Value[]? CollectRange(RangeObject range)
     {
         if (range.Count > Array.MaxLength || !Meter.TryTake(16 * range.Count))
@@ -174,17 +175,19 @@ public sealed unsafe partial class ValueMachine
             string least = op->Plain == Opcode.Unpack ? "" : "at least ";
             return Throw(ErrorKind.ValueError, $"not enough values to unpack (expected {least}{before + behind}, got {items.Length})");
         }
+        if (op->Plain == Opcode.Unpack && items.Length > before) return Throw(ErrorKind.ValueError, $"too many values to unpack (expected {before})");
+        Distribute(op, items, before, behind);
+        return true;
+    }
+
+    [Bounded("The targets are registers, at most 255, and the list of the other items charges for itself.")]
+    private void Distribute(Op* op, Value[] items, int before, int behind)
+    {
         Span<Value> to = MemoryMarshal.CreateSpan(ref Register(op->A), before + behind + (op->Plain == Opcode.Unpack ? 0 : 1));
-        if (op->Plain == Opcode.Unpack)
-        {
-            if (items.Length > before) return Throw(ErrorKind.ValueError, $"too many values to unpack (expected {before})");
-            items.CopyTo(to);
-            return true;
-        }
         items.AsSpan(0, before).CopyTo(to);
+        if (op->Plain == Opcode.Unpack) return;
         to[before] = new ListObject(Meter, items.AsSpan(before, items.Length - before - behind));
         items.AsSpan(items.Length - behind).CopyTo(to[(before + 1)..]);
-        return true;
     }
 
     /// <summary>EXTEND and MERGE, given the items or pairs to add.</summary>
@@ -194,7 +197,7 @@ public sealed unsafe partial class ValueMachine
         if (op->Plain == Opcode.Merge) return Merge(op, (DictObject)target!, source);
         if (target is ListObject arguments && source.Ref is TupleObject { Class.IsBuiltIn: true, Count: <= 16 } few)
         {
-            foreach (Value item in few.Items) arguments.Add(Meter, item);
+            AddFew(arguments, few.Items);
             return true;
         }
         if (TryCollect(source) is not { } items)
@@ -214,23 +217,29 @@ public sealed unsafe partial class ValueMachine
         return true;
     }
 
+    [Bounded("Extend passes at most 16 items.")]
+    private void AddFew(ListObject list, ReadOnlySpan<Value> items)
+    {
+        foreach (Value item in items) list.Add(Meter, item);
+    }
+
     /// <summary>CPython names the callee if there are no other positional arguments.</summary>
-    private string NameOfSpread(Op* op) =>
+    private ErrorText NameOfSpread(Op* op) =>
         op[1].Plain == Opcode.Callx && op[1].A == op->A - Op.Bytes && Register(op->A).Ref is ListObject { Count: 0 }
-            ? $"{NameOfCallee(op[1].A)} argument" : "Value";
+            ? (ErrorText)$"{NameOfCallee(op[1].A)} argument" : "Value";
 
     /// <summary>
     /// For error messages. When MERGE builds keyword arguments, the callee is two registers before the dict.
     /// </summary>
-    private string NameOfCallee(Op* op) => NameOfCallee(op->A - 2 * Op.Bytes);
+    private ErrorText NameOfCallee(Op* op) => NameOfCallee(op->A - 2 * Op.Bytes);
 
-    private string NameOfCallee(int register) => (register >= 0 ? Register((ushort)register).Ref : null) switch
+    private ErrorText NameOfCallee(int register) => (register >= 0 ? Register((ushort)register).Ref : null) switch
     {
-        FunctionObject function => $"{Program.Modules[function.Code.Module].Name}.{function.QualifiedName}()",
+        FunctionObject function => (ErrorText)$"{Program.Modules[function.Code.Module].Name}.{function.QualifiedName}()",
         BoundMethod { Function.Ref: FunctionObject function } =>
-            $"{Program.Modules[function.Code.Module].Name}.{function.QualifiedName}()",
-        NativeFunction native => $"{native.Name}()",
-        ClassObject type => type.IsBuiltIn ? $"{type.FullName}()" : $"{type.Module}.{type.QualifiedName}()",
+            (ErrorText)$"{Program.Modules[function.Code.Module].Name}.{function.QualifiedName}()",
+        NativeFunction native => (ErrorText)$"{native.Name}()",
+        ClassObject type => type.IsBuiltIn ? (ErrorText)$"{type.FullName}()" : (ErrorText)$"{type.Module}.{type.QualifiedName}()",
         _ => "function",
     };
 
@@ -240,8 +249,8 @@ public sealed unsafe partial class ValueMachine
             return FindMember(source, "keys").IsBound
                 ? Invoke(ReturnKind.Extend, PreludeFunction("collect_pairs"), [source])
                 : Throw(ErrorKind.TypeError, op->C == 1
-                    ? $"{NameOfCallee(op)} argument after ** must be a mapping, not {Classes.Of(source).FullName}"
-                    : $"'{Classes.Of(source).FullName}' object is not a mapping");
+                    ? (ErrorText)$"{NameOfCallee(op)} argument after ** must be a mapping, not {Classes.Of(source).FullName}"
+                    : (ErrorText)$"'{Classes.Of(source).FullName}' object is not a mapping");
         if (more.Count == 0 || target.TryCopyFrom(Meter, more)) return true;
         Meter.Work(more.Count);
         more.ChargeForDeletedEntries(Meter);

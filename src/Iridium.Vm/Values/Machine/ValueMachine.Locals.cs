@@ -61,6 +61,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>Moves a frame's registers back to the machine's stack, because its compiled code exits.</summary>
+    [Bounded("A frame has at most 255 registers.")]
     internal void Spill(int depth)
     {
         ref Frame frame = ref Frames[depth];
@@ -72,6 +73,7 @@ public sealed unsafe partial class ValueMachine
 
     /// <summary>Spills all compiled frames, because a .NET exception is about to unwind them.</summary>
     /// <returns>False, for use as an exception filter.</returns>
+    [Amortized("Compiled frames fit in MaxStackBytes of the thread's stack, and each interpreted one between them has cost a call.")]
     internal bool SpillAll()
     {
         for (int depth = LowestCompiled; depth <= Depth; depth++)
@@ -87,7 +89,23 @@ public sealed unsafe partial class ValueMachine
         frame.FirstMoved = (ushort)first;
     }
 
+    /// <summary>Charges for a pass over the registers of all frames, which a count of objects misses if they hold none. A shallow stack is free.</summary>
+    internal void ChargeForFrames()
+    {
+        const int FuelPerFrame = 2, RegistersPerFuel = 8, Step = 4096;
+        Meter.Work((FuelPerFrame * Depth + SumOfRegisters() / RegistersPerFuel) / Step * Step);
+
+        [Amortized("The charge that it computes covers it.")]
+        long SumOfRegisters()
+        {
+            long sum = 0;
+            for (int depth = 1; depth <= Depth; depth++) sum += Frames[depth].Top - BaseOf(depth);
+            return sum;
+        }
+    }
+
     /// <summary>Clears stale registers so that they keep no objects alive.</summary>
+    [ChargedByCaller("The frames; see ChargeForFrames.")]
     private void ClearDeadSlots()
     {
         if (_nativeCaller != Next) _native = default;

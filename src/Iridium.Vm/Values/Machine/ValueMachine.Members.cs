@@ -35,6 +35,7 @@ public sealed unsafe partial class ValueMachine
         return type.TryGetCached(name, out Value known) ? known : FindAndCache(type, name);
     }
 
+    [Bounded("There are at most MaxLookups entries.")]
     private Value FindAndCache(ClassObject type, string name)
     {
         if (_lookups.Count == MaxLookups) InvalidateLookups();
@@ -42,6 +43,7 @@ public sealed unsafe partial class ValueMachine
         return type.Cache(name, FindFromMroIndex(type, name, 0));
     }
 
+    [Bounded("There are at most MaxLookups entries.")]
     private void InvalidateLookups()
     {
         foreach (ClassObject type in _lookups) type.InvalidateLookups();
@@ -66,6 +68,7 @@ public sealed unsafe partial class ValueMachine
     private readonly record struct ClassMember(Value Value, ClassObject? Owner = null, int Entry = 0);
 
     /// <summary>Searches the MRO without the class's cache, which an instruction's cache makes redundant.</summary>
+    [Bounded("A class has at most 128 ancestors, and callers charge WorkToFind for a deep class or a long name.")]
     private ClassMember Locate(ClassObject type, string name, int place = 0)
     {
         if (type.IsBuiltIn && place == 0) return new(_index.Find(type, name));
@@ -130,17 +133,17 @@ public sealed unsafe partial class ValueMachine
 
     internal Value RaiseNoAttribute(Value target, string name)
     {
-        string message = DescribeMissing(target, name) + Library.NoteOnAttribute(target, name);
-        var exception = new ExceptionObject(Classes.Of(ErrorKind.AttributeError), message);
+        ErrorText message = $"{DescribeMissing(target, name)}{Library.NoteOnAttribute(target, name)}";
+        var exception = new ExceptionObject(Classes.Of(ErrorKind.AttributeError), message.ToString());
         return Raise(With(With(exception, "name", name), "obj", target));
     }
 
-    private static string DescribeMissing(Value target, string name) => target.Ref switch
+    private static ErrorText DescribeMissing(Value target, string name) => target.Ref switch
     {
-        ClassObject type => $"type object '{type.FullName}' has no attribute '{name}'",
-        ModuleObject module => $"module '{module.Name}' has no attribute '{name}'",
-        SuperObject => $"'super' object has no attribute '{name}'",
-        _ => $"'{Classes.Of(target).FullName}' object has no attribute '{name}'",
+        ClassObject type => (ErrorText)$"type object '{type.FullName}' has no attribute '{name}'",
+        ModuleObject module => (ErrorText)$"module '{module.Name}' has no attribute '{name}'",
+        SuperObject => (ErrorText)$"'super' object has no attribute '{name}'",
+        _ => (ErrorText)$"'{Classes.Of(target).FullName}' object has no attribute '{name}'",
     };
 
     /// <summary>Implements <c>object.__getattribute__</c>.</summary>
@@ -294,9 +297,8 @@ public sealed unsafe partial class ValueMachine
             Value way = value.IsBound ? property.Setter : property.Deleter;
             if (way.IsNone)
                 return Raise(ErrorKind.AttributeError, property.Mark == HeapObject.Shared
-                    ? $"attribute '{name}' of '{type.FullName}' objects is not writable"
-                    : $"property '{name}' of '{type.QualifiedName}' object has no " +
-                        (value.IsBound ? "setter" : "deleter"));
+                    ? (ErrorText)$"attribute '{name}' of '{type.FullName}' objects is not writable"
+                    : (ErrorText)$"property '{name}' of '{type.QualifiedName}' object has no {(value.IsBound ? "setter" : "deleter")}");
             return value.IsBound ? Call(way, target, value) : Call(way, target);
         }
         if (member.Ref is TupleField)
@@ -344,7 +346,7 @@ public sealed unsafe partial class ValueMachine
         if (target.Ref is not HeapObject { Class.IsBuiltIn: false } instance || instance is ClassObject || type.IsBuiltIn)
             return Raise(ErrorKind.TypeError, "__class__ assignment only supported for mutable types or ModuleType subclasses");
         ClassObject before = instance.Class;
-        Meter.Work(type.Slots?.Sum(slot => 1L + slot.Length / 16) / 4 ?? 0);
+        Meter.Work(WorkToCompare(type.Slots));
         if (type.Layout != before.Layout
             || !(type.Slots is null ? before.Slots is null : before.Slots?.SetEquals(type.Slots) == true))
             return Raise(ErrorKind.TypeError, $"__class__ assignment: '{type.Name}' object layout differs from '{before.Name}'");
@@ -359,6 +361,9 @@ public sealed unsafe partial class ValueMachine
         return Value.None;
 
         (bool, bool) RoleOf(Value member) => (IsData(member), FindMember(member, "__get__").IsBound);
+
+        [Amortized("The charge that it computes covers it.")]
+        static long WorkToCompare(HashSet<string>? slots) => slots?.Sum(slot => 1L + slot.Length / 16) / 4 ?? 0;
     }
 
     private Value Put(Value target, ClassObject type, string name, Value value)
@@ -366,9 +371,7 @@ public sealed unsafe partial class ValueMachine
         switch (target.Ref)
         {
             case InstanceObject instance when type.Allows(name):
-                // Names in shapes are not metered, so dynamically created names go into a dict.
-                if (!CodePoints.IsShared(name) && instance.Shape.Find(name) < 0 && Program.NumberOf(name) < 0) instance.ToDictionary(Meter);
-                instance.SetAttribute(Meter, name, value);
+                instance.SetComputedAttribute(this, name, value);
                 return Value.None;
             case ClassObject { IsBuiltIn: false } @class:
                 SetMember(@class, name, value);
@@ -387,8 +390,8 @@ public sealed unsafe partial class ValueMachine
                 return Value.None;
             default:
                 return Raise(ErrorKind.AttributeError, FindMember(type, name).IsBound
-                    ? $"'{type.Name}' object attribute '{name}' is read-only"
-                    : $"{DescribeMissing(target, name)} and no __dict__ for setting new attributes");
+                    ? (ErrorText)$"'{type.Name}' object attribute '{name}' is read-only"
+                    : (ErrorText)$"{DescribeMissing(target, name)} and no __dict__ for setting new attributes");
         }
     }
 
@@ -416,8 +419,8 @@ public sealed unsafe partial class ValueMachine
                 return Value.None;
             case not (ClassObject or ModuleObject or FunctionObject or ExceptionObject or DictObject) when !Classes.Of(target).Allows(name):
                 return Raise(ErrorKind.AttributeError, FindMember(target, name).IsBound
-                    ? $"'{Classes.Of(target).Name}' object attribute '{name}' is read-only"
-                    : $"{DescribeMissing(target, name)} and no __dict__ for setting new attributes");
+                    ? (ErrorText)$"'{Classes.Of(target).Name}' object attribute '{name}' is read-only"
+                    : (ErrorText)$"{DescribeMissing(target, name)} and no __dict__ for setting new attributes");
             default:
                 return RaiseNoAttribute(target, name);
         }
@@ -444,10 +447,7 @@ public sealed unsafe partial class ValueMachine
             case ClassObject { IsBuiltIn: false } type:
                 return Copy(type.Attributes!);
             case ClassObject type:
-                var members = new DictObject(Meter);
-                foreach ((string name, Value member) in Library.Members.GetValueOrDefault(type) ?? new Dictionary<string, Value>())
-                    members.Set(Meter, name, member);
-                return members;
+                return CopyMembers(type);
             case ModuleObject module:
                 if (module.Number == ModuleObject.Dynamic) return AttributesOf(module);
                 FindOptional(module, "__dict__");
@@ -458,6 +458,15 @@ public sealed unsafe partial class ValueMachine
             default:
                 return default;
         }
+    }
+
+    [Bounded("The library declares the members of a built-in type, and the dict charges for itself.")]
+    private DictObject CopyMembers(ClassObject type)
+    {
+        var members = new DictObject(Meter);
+        foreach ((string name, Value member) in Library.Members.GetValueOrDefault(type) ?? new Dictionary<string, Value>())
+            members.Set(Meter, name, member);
+        return members;
     }
 
     internal DictObject AttributesOf(HeapObject item)

@@ -17,8 +17,14 @@ public sealed unsafe partial class ValueMachine
     internal ModuleObject CurrentModule => ModuleAt(Function.Code.Module);
 
     /// <summary>The imported modules, excluding the library's internal ones.</summary>
-    internal IEnumerable<ModuleObject> ImportedModules =>
-        Modules.OfType<ModuleObject>().Prepend(ModuleAt(0)).Concat(_libraryModules.Values).Where(module => !IsInternal(module.Name));
+    internal IEnumerable<ModuleObject> ImportedModules
+    {
+        get
+        {
+            Meter.Loop(Modules.Length);
+            return Modules.OfType<ModuleObject>().Prepend(ModuleAt(0)).Concat(_libraryModules.Values).Where(module => !IsInternal(module.Name));
+        }
+    }
 
     internal bool IsInternal(string module) => Library.IsInternalModule(module)
         && (!Program.ModulesByName.TryGetValue(module, out int number) || Program.Modules[number].IsLibrary);
@@ -31,7 +37,7 @@ public sealed unsafe partial class ValueMachine
         Modules[number] ??= new ModuleObject(Program.Modules[number].Name, number);
 
     /// <summary>Reads a variable for the program or, if the meter is another one, for a host that must not change the program.</summary>
-    private Value Read(ref Value variable, Meter payer) => payer == Meter ? GrowingString.Finish(ref variable, Meter) : GrowingString.Peek(variable);
+    private Value Read(ref Value variable, Meter payer) => payer == Meter ? GrowingString.Finish(ref variable, Meter) : GrowingString.Peek(variable, payer);
 
     /// <summary>Replaces the growing strings in the current module's variables by plain ones.</summary>
     internal void FinishStrings()
@@ -89,6 +95,8 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     private void ReplaceBuiltIn(string name, Value before, Value value)
     {
+        // Each module hashes the name.
+        Meter.Loop(Modules.Length * (1L + name.Length / 16));
         for (int module = 0; module < Modules.Length; module++)
             if (!Program.Modules[module].IsLibrary && Program.SlotOf(module, name) is >= 0 and var slot
                 && (!Globals[slot].IsBound || PlainData.AreSame(Meter, Globals[slot], before)))
@@ -101,6 +109,8 @@ public sealed unsafe partial class ValueMachine
     internal DictObject GlobalsOf(ModuleObject module, Meter? payer = null)
     {
         Meter meter = payer ?? Meter;
+        // The dict charges for growing, but a module can mention many variables that are not bound.
+        meter.Work((module.IsLibrary ? MembersOf(module).Count : Program.Modules[module.Number].Globals.Length) / 16);
         var globals = new DictObject(meter);
         globals.Set(meter, "__name__", module.Name);
         if (module.IsLibrary)
@@ -141,9 +151,10 @@ public sealed unsafe partial class ValueMachine
         if (IsInUserCode && ModuleOf(ImportModule) is { } imports && IsInternal(ImportModule)
             && FindInModule(imports, "load") is { IsBound: true } load)
             return Invoke(ReturnKind.Store, load, [name]);
+        Meter.Scan<char>(name.Length);
         for (int dot = name.IndexOf('.'); ; dot = name.IndexOf('.', dot + 1))
         {
-            string part = dot < 0 ? name : name[..dot];
+            string part = dot < 0 ? name : Meter.CopyString(name.AsSpan(0, dot));
             if (!TryImport(part, out bool runs))
                 return Throw(With(new ExceptionObject(Classes.Of(ErrorKind.ModuleNotFoundError), DescribeMissingModule(part)), "name", part));
             if (runs) return false;
@@ -153,6 +164,7 @@ public sealed unsafe partial class ValueMachine
         return true;
     }
 
+    [Bounded("The name is that of a module of the image, and one identifier.")]
     private string DescribeMissingModule(string name) => name.LastIndexOf('.') is > 0 and var dot
         && !(Program.ModulesByName.TryGetValue(name[..dot], out int parent) && Program.Modules[parent].IsPackage)
             ? $"No module named '{name}'; '{name[..dot]}' is not a package" : $"No module named '{name}'";
@@ -180,6 +192,7 @@ public sealed unsafe partial class ValueMachine
 
     /// <summary>Creates a module and adds it to its package.</summary>
     /// <returns>Its top-level code, which the caller runs.</returns>
+    [Bounded("The image names its modules.")]
     internal FunctionObject BeginImport(int number)
     {
         ModuleObject module = ModuleAt(number);
@@ -190,6 +203,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>Sets the variables that a module has before its first statement.</summary>
+    [Bounded("The image names its modules.")]
     private void NameModule(int number)
     {
         ModuleCode module = Program.Modules[number];
@@ -220,11 +234,14 @@ public sealed unsafe partial class ValueMachine
         if (found.IsBound || !IsMissing()) return Complete(ReturnKind.Store, found);
         if (from.Ref is ModuleObject module)
         {
-            if (ModuleOf($"{module.Name}.{name}") is { } within) return Finish(ReturnKind.Store, within);
+            if (SubmoduleOf(module, name) is { } within) return Finish(ReturnKind.Store, within);
             string place = module.IsLibrary ? "unknown location" : Program.Modules[module.Number].File;
-            string message = $"cannot import name '{name}' from '{module.Name}' ({place})";
-            return Throw(With(new ExceptionObject(Classes.Of(ErrorKind.ImportError), message), "name", module.Name));
+            ErrorText message = $"cannot import name '{name}' from '{module.Name}' ({place})";
+            return Throw(With(new ExceptionObject(Classes.Of(ErrorKind.ImportError), message.ToString()), "name", module.Name));
         }
         return Throw(ErrorKind.ImportError, $"cannot import name '{name}'");
     }
+
+    [Bounded("A module's name is short, and the other is an identifier.")]
+    private ModuleObject? SubmoduleOf(ModuleObject package, string name) => ModuleOf($"{package.Name}.{name}");
 }

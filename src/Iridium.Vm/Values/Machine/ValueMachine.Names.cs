@@ -14,7 +14,7 @@ public sealed unsafe partial class ValueMachine
         return true;
     }
 
-    private bool ThrowUndefined(string name) =>
+    private bool ThrowUndefined([Bounded("It is an identifier.")] string name) =>
         Throw(With(new ExceptionObject(Classes.Of(ErrorKind.NameError), $"name '{name}' is not defined"), "name", name));
 
     /// <summary>Attaches a detail field to an exception for its handler.</summary>
@@ -149,7 +149,7 @@ public sealed unsafe partial class ValueMachine
         return Complete(ReturnKind.Store, isSpecial ? Bind(member, target, type) : GetAttribute(target, name));
     }
 
-    private bool ThrowMissingSpecial(ClassObject type, string name) => Throw(ErrorKind.TypeError, name switch
+    private bool ThrowMissingSpecial(ClassObject type, [Bounded("It is an identifier.")] string name) => Throw(ErrorKind.TypeError, name switch
     {
         "__exit__" => $"'{type.Name}' object does not support the context manager protocol (missed __exit__ method)",
         "__enter__" =>

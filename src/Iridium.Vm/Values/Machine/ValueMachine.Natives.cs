@@ -49,6 +49,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>Runs an operator, a getter or a similar function, without copying its arguments to the machine's stack.</summary>
+    [Bounded("There are at most FewArguments.Count parameters.")]
     private bool RunWithFewArguments(ReturnKind kind, NativeFunction native, ReadOnlySpan<Value> arguments)
     {
         FewArguments buffer = default;
@@ -148,6 +149,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>Returns the position of a rejected argument that has <c>__index__</c>, or -1.</summary>
+    [Bounded("The library declares the parameters.")]
     private int FindIndexArgument(NativeFunction native, ReadOnlySpan<Value> arguments, Value rejected)
     {
         if (rejected.Ref is not InstanceObject || !FindMember(rejected, "__index__").IsBound) return -1;
@@ -166,6 +168,7 @@ public sealed unsafe partial class ValueMachine
     /// so without this check <c>set.add</c> could mutate a frozenset and <c>property.__new__</c> could create a
     /// property that poses as a function.
     /// </summary>
+    [Bounded("It quotes only the names of classes and of native functions.")]
     private string? FindInvalidReceiver(NativeFunction native, ClassObject receiver, Value first)
     {
         (string owner, string name) = (receiver.Name, native.Name);

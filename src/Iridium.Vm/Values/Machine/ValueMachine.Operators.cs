@@ -78,6 +78,7 @@ public sealed unsafe partial class ValueMachine
         return true;
     }
 
+    [Prepaid("It charges for the result, unless that is one of the operands.")]
     private bool Join(Op* op, string left, string right)
     {
         long length = (long)left.Length + right.Length;
@@ -137,7 +138,7 @@ public sealed unsafe partial class ValueMachine
         }
         if (IsComparison(op->Plain))
             return Throw(ErrorKind.TypeError, $"'{symbol}' not supported between instances of '{a}' and '{b}'");
-        if (symbol.TrimEnd('=') == "+" && PlainData.Unwrap(left).Ref is string or ListObject or TupleObject)
+        if (symbol == "+" && PlainData.Unwrap(left).Ref is string or ListObject or TupleObject)
         {
             string kind = left.Ref switch { ListObject => "list", TupleObject => "tuple", _ => "str" };
             return Throw(ErrorKind.TypeError, $"can only concatenate {kind} (not \"{b}\") to {kind}");
@@ -146,8 +147,8 @@ public sealed unsafe partial class ValueMachine
             return Invoke(ReturnKind.Store, PreludeFunction("repeat_by_index"), [left, right]);
         if (symbol == "*" && (IsSequence(left) || IsSequence(right)))
             return Throw(ErrorKind.TypeError, $"can't multiply sequence by non-int of type '{(IsSequence(left) ? b : a)}'");
-        if (IsInPlace(op)) symbol = symbol[0..Math.Min(2, symbol.Length)].TrimEnd() + "=";
-        return Throw(ErrorKind.TypeError, $"unsupported operand type(s) for {symbol}: '{a}' and '{b}'");
+        if (IsInPlace(op) && op->Plain == Opcode.Pow) symbol = "**";
+        return Throw(ErrorKind.TypeError, $"unsupported operand type(s) for {symbol}{(IsInPlace(op) ? "=" : "")}: '{a}' and '{b}'");
     }
 
     private static bool IsSequence(Value value) =>

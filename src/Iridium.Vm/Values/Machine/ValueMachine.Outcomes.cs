@@ -35,7 +35,7 @@ public sealed unsafe partial class ValueMachine
         if (!HasPending && Outcome == NativeOutcome.Nothing) (_raised, _callee, _arguments, _keywords) = (null, default, [], null);
     }
 
-    internal Value Raise(ErrorKind kind, string message) => Raise(NewError(kind, message));
+    internal Value Raise(ErrorKind kind, ErrorText message) => Raise(NewError(kind, message.ToString()));
 
     /// <summary>A message may quote the program's data, so making it is charged here, for every caller.</summary>
     private ExceptionObject NewError(ErrorKind kind, string message)
@@ -53,6 +53,7 @@ public sealed unsafe partial class ValueMachine
 
     internal Value Call(Value callee, params ReadOnlySpan<Value> arguments) => CallWith(callee, null, arguments);
 
+    [Amortized("From FreeArguments on, Invoke charges for the arguments before the instruction ends.")]
     internal Value CallWith(Value callee, DictObject? keywords, ReadOnlySpan<Value> arguments)
     {
         _callee = callee;
@@ -62,6 +63,7 @@ public sealed unsafe partial class ValueMachine
         return default;
     }
 
+    [Bounded("The source decides the number of arguments.")]
     internal Value Defer(string prelude, params ReadOnlySpan<Value> arguments)
     {
         Call(PreludeFunction(prelude), arguments);
@@ -73,6 +75,7 @@ public sealed unsafe partial class ValueMachine
     /// <summary>
     /// Routes a deferred call through a prelude function, so that the function can catch the call's exceptions.
     /// </summary>
+    [Bounded("The source decides the number of further arguments.")]
     internal Value TryDeferred(string prelude, params ReadOnlySpan<Value> more) =>
         Call(PreludeFunction(prelude), [_callee, new TupleObject(_arguments), .. more]);
 
@@ -104,7 +107,7 @@ public sealed unsafe partial class ValueMachine
     internal FunctionObject PreludeFunction(string name) =>
         _usedPrelude is not null && _usedPrelude.TryGet(name, out Value known) ? (FunctionObject)known.Ref! : CreatePreludeFunction(name);
 
-    private FunctionObject CreatePreludeFunction(string name)
+    private FunctionObject CreatePreludeFunction([Bounded("The source or the library's code names it.")] string name)
     {
         if (_prelude.TryGetValue(name, out FunctionObject? function)) return function;
         if (!Program.Prelude.TryGetValue(name, out FunctionBody? body) && !Program.Prelude.TryGetValue(ResumablePrefix + name, out body))
@@ -186,6 +189,13 @@ public sealed unsafe partial class ValueMachine
         return true;
     }
 
+    [Prepaid("It charges for the copy.")]
+    private void PrintExitMessage(string message)
+    {
+        Meter.TakeScratch(StringBytes(message.Length));
+        Print(message + "\n", isError: true);
+    }
+
     private bool FinishOther(ReturnKind kind, Value result)
     {
         Op* op = Next;
@@ -194,7 +204,7 @@ public sealed unsafe partial class ValueMachine
             case ReturnKind.Discard:
                 return true;
             case ReturnKind.Exit:
-                Print(result.String + "\n", isError: true);
+                PrintExitMessage(result.String ?? "");
                 (ExitCode, Result) = (1, default);
                 Stopped = Execution.Stop.Halted;
                 return false;

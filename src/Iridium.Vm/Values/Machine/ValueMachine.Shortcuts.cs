@@ -12,7 +12,7 @@ public sealed unsafe partial class ValueMachine
 
     /// <summary>Returns the shortcut of a library function, or null.</summary>
     internal CallShortcut? ShortcutOf(FunctionObject function) =>
-        function.Cells is [{ Content.Ref: CallShortcut shortcut }, ..] && Program.Modules[function.Code.Module].IsLibrary ? shortcut : null;
+        function.Cells is [{ Content.Ref: CallShortcut { IsFunction: false } shortcut }, ..] && Program.Modules[function.Code.Module].IsLibrary ? shortcut : null;
 
     /// <returns>What <see cref="Complete"/> returns, or null if the shortcut declines the call.</returns>
     private bool? TryShortcut(CallShortcut shortcut, ReturnKind kind, int window, int count, TupleObject names)

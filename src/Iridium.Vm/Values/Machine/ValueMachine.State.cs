@@ -54,6 +54,7 @@ public sealed unsafe partial class ValueMachine
     /// <summary>
     /// Visits every part of the state in a fixed order. When reading, the values are not yet validated.
     /// </summary>
+    [Amortized("A recount or a search charges for it, and the memory limit bounds a snapshot.")]
     internal void Visit(ObjectVisitor fields)
     {
         Visit(fields, ref Next);
@@ -88,6 +89,7 @@ public sealed unsafe partial class ValueMachine
     /// <summary>
     /// Whether each generator's frame runs that generator's code. This can be checked only after all objects are read.
     /// </summary>
+    [Bounded("It checks a snapshot once, whose frames have been read.")]
     internal bool GeneratorsFitFrames()
     {
         for (int depth = 1; depth <= Depth; depth++)
@@ -103,6 +105,7 @@ public sealed unsafe partial class ValueMachine
     /// Visits the index of the next bound slot, or the length. It is encoded as a distance, which usually takes one
     /// byte.
     /// </summary>
+    [Amortized("A recount or a search charges for it, and the memory limit bounds a snapshot.")]
     private static int NextBound(ObjectVisitor fields, int from, int length, Func<int, bool> isBound)
     {
         int distance = 0;
@@ -139,6 +142,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>Visits the live registers of each frame, up to the start of the next frame.</summary>
+    [Amortized("A recount or a search charges for it, and the memory limit bounds a snapshot.")]
     private void VisitRegisters(ObjectVisitor fields)
     {
         for (int depth = 1; depth <= Depth; depth++)
@@ -157,6 +161,7 @@ public sealed unsafe partial class ValueMachine
         }
     }
 
+    [Bounded("The library declares its modules, and a snapshot's length bounds a corrupt count.")]
     private void VisitLibraryModules(ObjectVisitor fields)
     {
         int count = _libraryModules.Count;

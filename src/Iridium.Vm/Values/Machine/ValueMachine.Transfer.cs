@@ -18,6 +18,7 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Takes the frames and the pending request.</summary>
     /// <param name="other">It is not changed.</param>
     /// <param name="relocation">Null if both machines run the same image.</param>
+    [Bounded("Only the host calls it, for an upgrade, and the memory limit bounds what it copies.")]
     internal void TakeExecutionFrom(ValueMachine other, Relocation? relocation)
     {
         DropExecution();
@@ -47,6 +48,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>Discards the frames. Unlike <see cref="Abandon"/>, this leaves their generators as they are.</summary>
+    [Bounded("Only the host calls it, and the stack has at most half the memory limit.")]
     internal void DropExecution()
     {
         Stack.AsSpan().Clear();
@@ -57,6 +59,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>Gives this machine each module that the other has imported and the image has, and records which object replaces which.</summary>
+    [Bounded("Only the host calls it, for an upgrade, and the memory limit bounds what it copies.")]
     internal void TakeModulesFrom(ValueMachine other, Relocation relocation, Dictionary<HeapObject, HeapObject> replacements)
     {
         foreach (ModuleObject module in other.Modules.OfType<ModuleObject>().Concat(other._libraryModules.Values))

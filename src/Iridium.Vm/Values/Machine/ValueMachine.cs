@@ -53,6 +53,7 @@ public sealed unsafe partial class ValueMachine
     private readonly LibraryIndex _index;
     private ReturnKind _replyKind;
 
+    [Bounded("The image decides the lengths of the arrays.")]
     internal ValueMachine(ProgramCode program, Limits limits, int seed = 0)
     {
         Program = program;
@@ -69,11 +70,12 @@ public sealed unsafe partial class ValueMachine
         _index = LibraryIndex.Of(program.Library);
         Meter.Recount = () =>
         {
+            ChargeForFrames();
             ClearDeadSlots();
             ReleaseOutcome();
             InvalidateLookups();
             // The caches hold shapes and methods, and through them classes that the count does not reach.
-            Array.Fill(Caches, InlineCache.EmptyPage);
+            DropInlineCaches();
             if (Singletons?.Find(CacheName) is >= 0 and var cache) Singletons.RemoveAt(Meter, cache);
             return MemoryCounter.Count(this);
         };
@@ -147,6 +149,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>Pops the frames that an uncaught exception left in place.</summary>
+    [Amortized("Pushing each frame has cost a call.")]
     private void LeaveFrames()
     {
         while (Depth > 0)
@@ -177,6 +180,7 @@ public sealed unsafe partial class ValueMachine
         else Continue(Finish(_replyKind, value));
     }
 
+    [Bounded("The host supplies the reply, and Reply counts its text.")]
     private Value ValueOf(HostReply reply) => (Request.Kind, reply) switch
     {
         (HostRequestKind.Line, HostReply.Text { IsUnterminated: false } text) when Request.Index == 1 => text.Value + "\n",
@@ -211,6 +215,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>Exceeding the output limit aborts the program, and none of the last string is written.</summary>
+    [Amortized("The text was charged for when it was built, and the output limit bounds its repetition.")]
     internal void Print(string text, bool isError = false)
     {
         if (text.Length == 0) return;
@@ -218,11 +223,14 @@ public sealed unsafe partial class ValueMachine
         if (CodePoints.HasSurrogates(text)) Meter.Work(text.Length / 2);
         Output += Encoding.UTF8.GetByteCount(text);
         if (Output > _limits.OutputBytes) throw new OutputLimitException();
-        Effects.Add(new VmEffect.Print(text) { IsError = isError });
+        AddEffect(new VmEffect.Print(text) { IsError = isError });
         if (Output >= OutputEnd) EndSlice();
     }
 
-    internal void Log(VmEffect.Log record) => Effects.Add(record);
+    internal void Log(VmEffect.Log record) => AddEffect(record);
+
+    [Amortized("Each effect has cost a call, and the host takes them after every slice.")]
+    private void AddEffect(VmEffect effect) => Effects.Add(effect);
 
     /// <summary>Ends the slice at the next jump or call, so that the host can deliver the pending output.</summary>
     private void EndSlice()

@@ -11,6 +11,7 @@ internal sealed class BigIntegerObject : HeapObject
     public BigInteger Number { get; private set; }
 
     /// <remarks>This conversion is not metered, and its cost grows faster than the number of digits.</remarks>
+    [Bounded("It converts at most 1,024 bits.")]
     public override string ToString() =>
         Number.GetBitLength() > 1024 ? base.ToString() : Number.ToString(System.Globalization.CultureInfo.InvariantCulture);
 

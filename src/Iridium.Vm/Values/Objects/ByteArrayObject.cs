@@ -8,6 +8,7 @@ internal sealed class ByteArrayObject : HeapObject
     /// <summary>Bytes deleted from the front, so that consuming a buffer takes linear time. No charge and no snapshot depends on it.</summary>
     private int _start;
 
+    [Prepaid("It takes the size of the copy.")]
     public ByteArrayObject(Meter meter, ReadOnlySpan<byte> bytes, ClassObject? type = null)
         : base(type ?? Classes.ByteArray)
     {
@@ -58,6 +59,7 @@ internal sealed class ByteArrayObject : HeapObject
         if (_start > Capacity / 2) Reallocate(Capacity);
     }
 
+    [ChargedByCaller("The capacity.")]
     private void Reallocate(int capacity)
     {
         byte[] bytes = new byte[capacity];

@@ -7,8 +7,11 @@ namespace Iridium.Vm.Values;
 /// <remarks>
 /// A library function has a shortcut if the first variable that it captures holds one. A class has one if its <c>__new__</c> is one.
 /// </remarks>
-internal abstract class CallShortcut(ClassObject @class) : LibraryObject(@class)
+internal abstract class CallShortcut(ClassObject @class, bool isFunction = false) : LibraryObject(@class)
 {
+    /// <summary>Whether programs get it as a function. A library function that captures it, such as a decorator's wrapper, does not stand for it.</summary>
+    public bool IsFunction { get; } = isFunction;
+
     /// <summary>Performs the call, with the same effect as the function's own code.</summary>
     /// <param name="machine">The calling machine.</param>
     /// <param name="arguments">The positional arguments, followed by the keyword arguments.</param>

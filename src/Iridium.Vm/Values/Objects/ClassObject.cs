@@ -51,6 +51,7 @@ internal sealed class ClassObject : HeapObject
     /// <param name="bases">The base classes, in order.</param>
     /// <param name="mro">The method resolution order, without the class itself.</param>
     /// <param name="members">The members defined by the class body.</param>
+    [Bounded("ClassFactory limits the numbers of bases and ancestors.")]
     internal ClassObject(
         ClassObject metaclass, string name, ClassObject[] bases, ReadOnlySpan<ClassObject> mro, DictObject members)
         : base(new Shape(metaclass))
@@ -66,25 +67,32 @@ internal sealed class ClassObject : HeapObject
             if (!parent.IsBuiltIn) (parent._subclasses ??= []).Add(this);
     }
 
+    [Bounded("ClassFactory.CheckName limits it.")]
     public string Name { get; internal set; }
 
     /// <summary>The name including enclosing functions and classes.</summary>
+    [Bounded("ClassFactory.CheckName limits it.")]
     public string QualifiedName { get; internal set; }
 
-    public string Module { get; internal set; }
+    /// <summary>The module, for messages and for recognizing library classes. Only the member <c>__module__</c> keeps a very long name.</summary>
+    [Bounded("The setter replaces a long one.")]
+    public string Module { get; internal set => field = value.Length <= ClassFactory.MaxNameLength ? value : "..."; }
 
     /// <summary>
     /// The name used in error messages. As in CPython, native types include their module: <c>collections.deque</c>.
     /// </summary>
+    [Bounded("Name and Module are.")]
     public string FullName => IsNativeInCPython && Module is not ("builtins" or "types") ? $"{Module}.{Name}" : Name;
 
     private bool IsNativeInCPython =>
         IsBuiltIn || (Module, Name) is ("collections", "defaultdict" or "OrderedDict") or ("_io", _)
             or ("array", "array") or ("sys", "version_info" or "float_info" or "flags");
 
+    [Bounded("ClassFactory.MaxBases limits it.")]
     public ClassObject[] Bases { get; internal set; }
 
     /// <summary>The method resolution order, starting with the class itself.</summary>
+    [Bounded("ClassFactory.MaxAncestors limits it.")]
     public ClassObject[] Mro { get; internal set; }
 
     public bool IsBuiltIn { get; }
@@ -208,12 +216,14 @@ internal sealed class ClassObject : HeapObject
     internal bool DefinesUnequal => !IsBuiltIn && Has(ClassTraits.Inequality);
 
     /// <summary>Removes unreachable subclasses. The newest one might still be under construction.</summary>
+    [ChargedByCaller("The number of subclasses.")]
     internal void KeepSubclasses(int mark)
     {
         if (_subclasses is [.., var newest]) _subclasses.RemoveAll(one => one.Mark != mark && one != newest);
     }
 
     /// <summary>Adds this class to the subclasses of its bases, after an upgrade has replaced them.</summary>
+    [ChargedByCaller("The number of subclasses of each base.")]
     internal void JoinBases()
     {
         foreach (ClassObject parent in Bases)
@@ -221,6 +231,7 @@ internal sealed class ClassObject : HeapObject
     }
 
     /// <summary>Removes this class from the subclasses of its bases.</summary>
+    [ChargedByCaller("The number of subclasses of each base.")]
     internal void LeaveBases()
     {
         foreach (ClassObject parent in Bases) parent._subclasses?.Remove(this);
@@ -268,21 +279,21 @@ internal sealed class ClassObject : HeapObject
     }
 
     /// <summary>Invalidates everything derived from members, in this class and all its subclasses.</summary>
+    [Prepaid("Each class that is queued is charged for when it is taken from the queue.")]
     internal void OnMembersChanged(Meter meter, string name)
     {
         bool isSpecial = name is ['_', '_', .., '_', '_'];
         InvalidateCaches(meter, isSpecial);
         if (_subclasses is null) return;
+        meter.Work(4);
         var seen = new HashSet<ClassObject>();
-        long steps = 0;
-        for (var waiting = new Stack<ClassObject>(_subclasses); waiting.TryPop(out ClassObject? type); steps++)
+        for (var waiting = new Stack<ClassObject>(_subclasses); waiting.TryPop(out ClassObject? type);)
         {
+            meter.Work(8);
             if (!seen.Add(type)) continue;
             type.InvalidateCaches(meter, isSpecial);
             foreach (ClassObject subclass in type.Subclasses) waiting.Push(subclass);
         }
-        // The first few steps are free.
-        meter.Work(4 + 8 * steps);
     }
 
     private void InvalidateCaches(Meter meter, bool isSpecial)

@@ -65,7 +65,10 @@ internal sealed class DictViewObject : LibraryObject
         var members = new SetObject(meter);
         IteratorObject iterator = Iterate();
         while (iterator.TryNext(meter, out Value member))
+        {
+            meter.Work(2);
             if (!members.TryAdd(meter, member)) return false;
+        }
         if (!PlainData.TryOrder(meter, members, other, "<", out bool isPart)) return false;
         if (isPart) order = -1;
         return true;

@@ -3,6 +3,7 @@ namespace Iridium.Vm.Values;
 /// <summary>A Python exception.</summary>
 internal sealed class ExceptionObject : HeapObject
 {
+    [ChargedByCaller("The arguments.")]
     public ExceptionObject(ClassObject @class, params ReadOnlySpan<Value> arguments)
         : base(@class) => Arguments = new TupleObject(arguments);
 
@@ -90,6 +91,7 @@ internal sealed class ExceptionObject : HeapObject
     }
 
     /// <remarks>Omits object arguments, because the exception can be one of its own arguments.</remarks>
+    [Bounded("Value.ToString truncates the argument.")]
     public override string ToString() =>
         Arguments.Items is [{ Ref: not HeapObject } first, ..] ? $"{Class.Name}: {first}" : Class.Name;
 }

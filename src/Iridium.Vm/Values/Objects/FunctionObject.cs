@@ -16,6 +16,7 @@ internal sealed class FunctionObject : HeapObject
     public FunctionCode Code => Body.Code;
 
     // These are null until they differ from the code's, so that creating a closure stores few references.
+    // A program can set them to strings of any length.
     public string Name { get => field ?? Code.Name; set; }
 
     public string QualifiedName { get => field ?? Code.QualifiedName; set; }
@@ -33,16 +34,18 @@ internal sealed class FunctionObject : HeapObject
     public Value Annotate { get; internal set; }
 
     /// <summary>The variables captured from enclosing functions.</summary>
+    [Bounded("Each has one of at most 255 registers.")]
     internal CellObject[] Cells;
 
     internal override DictObject? Attributes { get; set; }
 
-    public override string ToString() => $"<function {QualifiedName}>";
+    public override string ToString() => ((ErrorText)$"<function {QualifiedName}>").ToString();
 
     /// <summary>
     /// Sets the defaults of a prelude function, which no FUNCTION instruction created. The last values belong to the
     /// keyword-only parameters, one each.
     /// </summary>
+    [Bounded("A function has at most 255 parameters.")]
     private void TakeDefaults(ReadOnlySpan<Value> defaults)
     {
         int named = Code.Positional + (Code.TakesRest ? 1 : 0);

@@ -43,6 +43,7 @@ internal sealed class GeneratorObject : HeapObject
     internal bool IsAsynchronous => Class == Classes.AsyncGenerator;
 
     /// <summary>The term for this object in error messages.</summary>
+    [Bounded("It is one of three literals.")]
     internal string Noun => IsCoroutine ? "coroutine" : IsAsynchronous ? "async generator" : "generator";
 
     internal override long Size => 136 + 16 * Registers.Length;

@@ -32,9 +32,10 @@ internal sealed class GrowingString(string head) : HeapObject(Classes.Object)
     public static Value Finish(ref Value variable, Meter meter) => variable.Ref is GrowingString growing ? variable = growing.Join(meter) : variable;
 
     /// <summary>Reads a variable for the host, without changing the program's state.</summary>
-    public static Value Peek(Value variable) => variable.Ref is GrowingString growing ? string.Concat(growing._head, growing.Tail) : variable;
+    public static Value Peek(Value variable, Meter payer) => variable.Ref is GrowingString growing ? growing.Copy(payer) : variable;
 
     /// <summary>Returns the number of code points.</summary>
+    [Amortized("Each code unit is scanned once, and appending it has paid for that.")]
     public int Length(Meter meter)
     {
         ReadOnlySpan<char> tail = Tail;
@@ -64,12 +65,15 @@ internal sealed class GrowingString(string head) : HeapObject(Classes.Object)
     private string Join(Meter meter)
     {
         if (_tailBytes == 0) return _head;
-        _head = meter.NewString((long)_head.Length + Tail.Length, this, static (room, growing) =>
+        _head = Copy(meter);
+        (_tail, _tailBytes, _counted) = ([], 0, default);
+        return _head;
+    }
+
+    private string Copy(Meter meter) => _tailBytes == 0 ? _head
+        : meter.NewString((long)_head.Length + Tail.Length, this, static (room, growing) =>
         {
             growing._head.CopyTo(room);
             growing.Tail.CopyTo(room[growing._head.Length..]);
         });
-        (_tail, _tailBytes, _counted) = ([], 0, default);
-        return _head;
-    }
 }

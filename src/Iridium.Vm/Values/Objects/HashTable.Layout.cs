@@ -6,6 +6,7 @@ internal abstract partial class HashTable
     /// The keys of a dict display, with their hashes and chains. The next dict with the same keys takes these instead of hashing them
     /// again. Adding so few short strings costs no fuel, so no price depends on whether there is a layout.
     /// </summary>
+    [Bounded("A layout has at most FreeSteps keys.")]
     internal sealed class Layout
     {
         private readonly (string Key, int Hash, int Next)[] _keys;

@@ -54,6 +54,7 @@ internal abstract partial class HashTable
         return index < 0 || _entries[index].Key.IsInteger && _entries[index].Key.Bits == key.Bits ? index : Undecided;
     }
 
+    [Bounded("The key has at most FreeLength characters.")]
     private int ProbeString(string key, bool needsHash, out int hash)
     {
         hash = 0;
@@ -69,6 +70,7 @@ internal abstract partial class HashTable
     /// <summary>Finds a string by direct comparison, which is faster than hashing in a small table.</summary>
     /// <returns><see cref="Undecided"/> if the table is large or a key is not a plain string.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    [Bounded("A table without buckets has at most WithoutBuckets entries.")]
     private int FindSame(string key)
     {
         if (_buckets is not null) return Undecided;
@@ -94,6 +96,7 @@ internal abstract partial class HashTable
     }
 
     /// <summary>Finds a member of an enum by its identity, which saves looking up and hashing its name.</summary>
+    [Bounded("It reads at most FreeSteps entries.")]
     private int FindMember(InstanceObject member)
     {
         for (int index = 0; _used <= FreeSteps && index < _used; index++)
@@ -101,6 +104,7 @@ internal abstract partial class HashTable
         return Undecided;
     }
 
+    [Bounded("The key has at most FreeItems items of FreeItemLength characters.")]
     private int ProbeTuple(TupleObject key, out int hash)
     {
         hash = 0;
@@ -128,6 +132,7 @@ internal abstract partial class HashTable
 
     /// <summary>Returns the first entry with a hash, -1 if there is none, or <see cref="Undecided"/> if the chain is long enough to cost fuel.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    [Bounded("It gives up after FreeSteps entries.")]
     private int FirstNearby(int hash)
     {
         if (_buckets is not { } buckets) return Scan(0, hash);

@@ -102,9 +102,11 @@ internal abstract partial class HashTable : HeapObject
     public bool Contains(string key) => Find(key) >= 0;
 
     /// <summary>Returns the index of a string key, or -1.</summary>
+    [Bounded("The key is a name from source code, or its length was charged for on entry, as by NativeCall.Name.")]
     public int Find(string key) => FindSame(key) is >= -1 and var same ? same : Find(key, PlainData.HashString(key, _seed));
 
     /// <summary>The same for a key that has been hashed with <see cref="Seed"/>.</summary>
+    [Bounded("It compares the key with at most MaxStringsInBucket others.")]
     internal int Find(string key, long keyHash)
     {
         int hash = Fold(keyHash);
@@ -134,6 +136,7 @@ internal abstract partial class HashTable : HeapObject
     }
 
     /// <summary>Removes the entry at an index. Other indexes do not change.</summary>
+    [Amortized("Each deleted entry is trimmed once, and a long run of them is charged afterwards.")]
     public void RemoveAt(Meter meter, int index)
     {
         ref Entry entry = ref _entries[index];
@@ -176,6 +179,7 @@ internal abstract partial class HashTable : HeapObject
     }
 
     /// <summary>Centers the entries in a table that they fill at most half of.</summary>
+    [Prepaid("It charges for the growth and for each entry.")]
     private void MakeRoomInFront(Meter meter)
     {
         int capacity = Math.Max(_entries.Length, (int)System.Numerics.BitOperations.RoundUpToPowerOf2(2 * (uint)Count));
@@ -206,6 +210,7 @@ internal abstract partial class HashTable : HeapObject
     /// <summary>Replaces the stored hashes. Entries keep their positions, even if their keys have become equal.</summary>
     /// <param name="hashOf">Returns the hash of the key at an index, or null to keep the stored one.</param>
     /// <returns>Whether any hash has changed.</returns>
+    [ChargedByCaller("The number of entries.")]
     internal bool Rehash(Func<int, long?> hashOf)
     {
         bool hasChanged = false;
@@ -278,6 +283,7 @@ internal abstract partial class HashTable : HeapObject
     }
 
     /// <summary>Gives an empty table room for a number of keys, so that it does not grow step by step.</summary>
+    [Prepaid("It takes the size of the entries.")]
     internal void Reserve(Meter meter, int capacity)
     {
         if (_used > 0 || capacity <= _entries.Length) return;
@@ -289,6 +295,7 @@ internal abstract partial class HashTable : HeapObject
     /// <summary>Fills a new table with the entries of another, which is much faster than adding them one by one.</summary>
     /// <param name="room">The number of keys that will be added next.</param>
     /// <returns>False, with no change, if this table is not new or the other is mostly empty.</returns>
+    [Prepaid("It takes the size of the entries, which includes their buckets.")]
     internal bool TryCopyFrom(Meter meter, HashTable other, int room = 0)
     {
         if (_entries.Length > 0 || other._used != other.Count || other.Count * 2 < other._entries.Length || _seed != other._seed || GetType() != other.GetType())
@@ -322,11 +329,13 @@ internal abstract partial class HashTable : HeapObject
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private ref int BucketOf(int hash) => ref _buckets![hash & (_buckets.Length - 1)];
 
+    [Amortized("Each deleted entry is skipped once.")]
     private void SkipDeletedEntries()
     {
         while (Start < _used && !_entries[Start].Key.IsBound) Start++;
     }
 
+    [Bounded("A table without buckets has at most WithoutBuckets entries.")]
     private int Scan(int index, int hash)
     {
         for (; index < _used; index++)
@@ -352,6 +361,7 @@ internal abstract partial class HashTable : HeapObject
     }
 
     /// <summary>Compacts the table if many entries are deleted; otherwise enlarges it.</summary>
+    [Prepaid("It charges for the growth and for each entry.")]
     private void MakeRoom(Meter meter)
     {
         // Many records have a few more than eight keys, and programs keep many records. A presized table joins the same steps.
@@ -369,6 +379,7 @@ internal abstract partial class HashTable : HeapObject
         if (capacity > WithoutBuckets) Index();
     }
 
+    [ChargedByCaller("The capacity.")]
     private void Index()
     {
         _buckets = new int[(int)System.Numerics.BitOperations.RoundUpToPowerOf2((uint)_entries.Length)];
@@ -388,6 +399,7 @@ internal abstract partial class HashTable : HeapObject
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    [Bounded("AddFolded admits MaxStringsInBucket strings to a bucket.")]
     private ref int LinkAfterStrings(int hash, out int strings)
     {
         ref int link = ref BucketOf(hash);

@@ -15,6 +15,7 @@ internal sealed class InstanceObject : HeapObject
 
     private StrongBox<Value>? _payload;
 
+    [Bounded("Shape.MaxAttributes limits the number of slots.")]
     public InstanceObject(ClassObject @class, Value payload = default)
         : base(@class)
     {
@@ -58,7 +59,15 @@ internal sealed class InstanceObject : HeapObject
         return slot >= 0 ? Slots[slot] : default;
     }
 
-    /// <summary>Sets or adds an instance attribute, bypassing the class's descriptors.</summary>
+    /// <summary>Like <see cref="SetAttribute"/>, for a name that a program may have computed. No count includes the names in a shape.</summary>
+    internal void SetComputedAttribute(ValueMachine machine, string name, Value value)
+    {
+        if (!CodePoints.IsShared(name) && Shape.Find(name) < 0 && machine.Program.NumberOf(name) == -1) ToDictionary(machine.Meter);
+        SetAttribute(machine.Meter, name, value);
+    }
+
+    /// <summary>Sets or adds an instance attribute, bypassing the class's descriptors. The name must be one of the image's strings.</summary>
+    [Prepaid("It takes the size of the new slots.")]
     public void SetAttribute(Meter meter, string name, Value value)
     {
         if (Shape.IsOpen || !Shape.HasRoomFor(name))
@@ -108,6 +117,7 @@ internal sealed class InstanceObject : HeapObject
     /// Returns <c>__dict__</c>, which excludes <c>__slots__</c> attributes. Those move to the dict's own attributes,
     /// prefixed with a dot so that they cannot hide its methods.
     /// </summary>
+    [Prepaid("It takes the size of each new key.")]
     internal DictObject ToDictionaryWithoutSlots(Meter meter)
     {
         DictObject attributes = ToDictionary(meter);
@@ -124,6 +134,7 @@ internal sealed class InstanceObject : HeapObject
         return attributes;
     }
 
+    [Bounded("Only a name of at most MemberObject.MaxNameLength characters is copied.")]
     private DictObject TableFor(DictObject attributes, ref string name)
     {
         if (attributes.Attributes is not { } slots || !IsSlot(name)) return attributes;

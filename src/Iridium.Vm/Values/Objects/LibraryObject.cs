@@ -33,7 +33,7 @@ internal abstract class LibraryObject(ClassObject @class) : HeapObject(@class)
     /// <summary>For a union of types, its members; otherwise null.</summary>
     internal virtual TupleObject? Alternatives => null;
 
-    /// <summary>The values that are copied along with this object when it is passed to the host.</summary>
+    /// <summary>A copy of the items of a collection, for a debugger.</summary>
     internal virtual ReadOnlySpan<Value> CopiedItems(Meter meter) => [];
 
     /// <summary>Computes the hash. By default, an object is hashed by identity.</summary>

@@ -12,6 +12,7 @@ internal sealed class ListObject : HeapObject
     /// <param name="meter">The meter to charge.</param>
     /// <param name="capacity">The initial capacity.</param>
     /// <param name="class">The <c>list</c> subclass, or null for a plain list.</param>
+    [Prepaid("It takes the size of the array.")]
     public ListObject(Meter meter, int capacity = 0, ClassObject? @class = null)
         : base(@class ?? Classes.List)
     {
@@ -19,6 +20,7 @@ internal sealed class ListObject : HeapObject
         Array = capacity == 0 ? [] : new Value[capacity];
     }
 
+    [Amortized("It only fills the array that the other constructor has charged for.")]
     public ListObject(Meter meter, ReadOnlySpan<Value> items)
         : this(meter, items.Length)
     {
@@ -62,6 +64,7 @@ internal sealed class ListObject : HeapObject
         Length = length + 1;
     }
 
+    [Amortized("It fills room that was charged for when the list grew, or when items were removed.")]
     public void AddRange(Meter meter, ReadOnlySpan<Value> items)
     {
         int length = Length;
@@ -131,6 +134,7 @@ internal sealed class ListObject : HeapObject
     }
 
     /// <summary>A new short array is faster than a pooled one, because stores into young objects need no card marking.</summary>
+    [Bounded("The capacity is at most 16.")]
     private void Reallocate(int capacity)
     {
         var array = new Value[capacity];

@@ -23,17 +23,19 @@ internal sealed class MemberObject(string name) : LibraryObject(Type)
                 ? Value.None : call.Raise(ErrorKind.AttributeError, NameOf(ref call)) },
     };
 
+    [Bounded("ClassFactory limits it to MaxNameLength.")]
     public string Name => _name!;
 
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _name);
 
+    [Bounded("It is the name of a slot.")]
     private static string NameOf(ref NativeCall call) => call.Object<MemberObject>(0).Name;
 
     private static Value Set(ref NativeCall call)
     {
         var instance = call.Object<InstanceObject>(1);
         if (!instance.Class.Allows(NameOf(ref call))) return call.Machine.RaiseNoAttribute(instance, NameOf(ref call));
-        instance.SetAttribute(call.Meter, NameOf(ref call), call[2]);
+        instance.SetComputedAttribute(call.Machine, NameOf(ref call), call[2]);
         return Value.None;
     }
 }

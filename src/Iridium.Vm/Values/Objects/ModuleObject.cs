@@ -20,6 +20,7 @@ internal sealed class ModuleObject : HeapObject
         Number = number;
     }
 
+    [Bounded("It comes from the image or the library, or ModuleMembers.MaxNameLength limits it.")]
     public string Name { get; internal set; }
 
     internal int Number { get; private set; }

@@ -39,11 +39,13 @@ internal sealed class NativeFunction : HeapObject
     /// <summary>Whether the first parameter is <c>cls</c>, as in <c>__new__</c> and class methods.</summary>
     internal bool TakesClass { get; }
 
+    [Bounded("The library chooses it.")]
     public string Name { get; }
 
     /// <summary>
     /// The module or type that contains the function, for messages and snapshots. Set when the library is built.
     /// </summary>
+    [Bounded("The library chooses it.")]
     public string Owner { get; internal set; } = "";
 
     internal NativeParameters Parameters { get; }

@@ -4,6 +4,7 @@ namespace Iridium.Vm.Values;
 /// A hidden class: maps attribute names to slots. Instances that received the same attributes in the same order share a
 /// shape, so an instruction can cache the slot instead of looking up the name.
 /// </summary>
+[Bounded("A shape has at most MaxAttributes names of MaxNameLength characters, and MaxShared successors.")]
 internal sealed class Shape
 {
     /// <summary>An instance with more attributes, or longer names, keeps them in a dict.</summary>

@@ -33,13 +33,14 @@ internal sealed class TracebackObject(ExceptionObject exception) : LibraryObject
 
     private static ExceptionObject Of(ref NativeCall call) => call.Object<TracebackObject>(0).Exception;
 
-    /// <summary>Returns the traceback without its outermost frame.</summary>
     private static Value LineNumber(ref NativeCall call)
     {
         call.Meter.Loop(Of(ref call).Traceback.Count);
         return (long)(call.Machine.TraceOf(Of(ref call)).FirstOrDefault()?.Position.Line ?? 0);
     }
 
+    /// <summary>Returns the traceback without its outermost frame.</summary>
+    [Prepaid("A unit of fuel for each entry covers its copy.")]
     private static Value Next(ref NativeCall call)
     {
         var rest = new ExceptionObject(Of(ref call).Class);

@@ -14,12 +14,14 @@ public sealed class TupleObject : HeapObject
     private int _count;
     private bool _isInline;
 
+    [ChargedByCaller("The items.")]
     internal TupleObject(params ReadOnlySpan<Value> items)
         : this(Classes.Tuple, items)
     {
     }
 
     /// <summary>Creates an instance of a <c>tuple</c> subclass with a copy of the items.</summary>
+    [ChargedByCaller("The items.")]
     internal TupleObject(ClassObject @class, ReadOnlySpan<Value> items)
         : base(@class)
     {
@@ -65,6 +67,7 @@ public sealed class TupleObject : HeapObject
     internal override DictObject? Attributes
     {
         get => _isInline ? null : (DictObject?)_second.Ref;
+        [Bounded("Only inline items are copied.")]
         set
         {
             if (value is null && _isInline) return;

@@ -26,6 +26,9 @@ internal enum ObjectTag : byte
     /// <summary>The first occurrence of one of the <see cref="LibraryStrings"/>, or of a name in the image. Its content follows.</summary>
     LibraryString, ImageString,
 
+    /// <summary>A reference by number to an earlier <see cref="LibraryObject"/>.</summary>
+    KnownLibraryObject,
+
     /// <summary>Small integers, starting at -8.</summary>
     SmallInteger = 32,
 }

@@ -12,6 +12,7 @@ internal sealed class SnapshotReader : ObjectVisitor
 {
     private readonly ByteReader _from;
     private readonly List<HeapObject> _objects = [];
+    private readonly List<HeapObject> _libraryObjects = [];
     private readonly List<string> _strings = [];
     private readonly List<Shape> _shapes = [];
     private long _spare;
@@ -154,7 +155,10 @@ internal sealed class SnapshotReader : ObjectVisitor
                 return Machine.Program.ConstantObjects[(int)_from.Number()];
             case ObjectTag.LibraryObject:
                 string name = _from.Text();
-                return LibraryNames.Of(Machine.Library).Find(name) ?? throw _from.Invalid($"'{name}', which the library does not have");
+                _libraryObjects.Add(LibraryNames.Of(Machine.Library).Find(name) ?? throw _from.Invalid($"'{name}', which the library does not have"));
+                return _libraryObjects[^1];
+            case ObjectTag.KnownLibraryObject:
+                return _libraryObjects[(int)_from.Number()];
             case ObjectTag.NewObject:
                 return ReadNew(_from.Byte());
             default:

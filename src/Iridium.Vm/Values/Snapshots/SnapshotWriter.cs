@@ -9,9 +9,14 @@ namespace Iridium.Vm.Values;
 /// </summary>
 internal sealed class SnapshotWriter : ObjectVisitor
 {
+    /// <summary>A longer string of an image is looked up by its content only once, because millions of references can lead to it.</summary>
+    private const int MaxRehashedLength = 64;
+
+    private readonly Dictionary<string, (string, int)> _resolved = new(ReferenceEqualityComparer.Instance);
     private readonly ByteWriter _to;
     private readonly List<HeapObject> _objects = [];
     private readonly Dictionary<string, int> _strings;
+    private readonly Dictionary<HeapObject, int> _libraryObjects = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<Shape, int> _shapes = [];
 
     /// <summary>An object with a higher mark has been written, and the difference is its number.</summary>
@@ -154,10 +159,8 @@ internal sealed class SnapshotWriter : ObjectVisitor
             _to.Byte((byte)text[0]);
             return;
         }
-        if (_transfer is not null) text = _transfer.Replace(text);
         int number = Machine.Program.NumberOf(text);
-        // The reader finds a name by its content, so equal names of the image are written as one.
-        if (number == ProgramCode.Unnumbered) text = Machine.Program.OwnString(text);
+        if (_transfer is not null || number == ProgramCode.Unnumbered) (text, number) = Resolve(text);
         if (number >= 0) Tag(ObjectTag.ConstantString);
         else if (_strings.TryAdd(text, _strings.Count))
         {
@@ -172,6 +175,19 @@ internal sealed class SnapshotWriter : ObjectVisitor
             number = _strings[text];
         }
         _to.Number(number);
+    }
+
+    /// <summary>Returns the string to write in place of one that might belong to an image, and its number there.</summary>
+    private (string Text, int Number) Resolve(string given)
+    {
+        bool isLong = given.Length > MaxRehashedLength;
+        if (isLong && _resolved.TryGetValue(given, out (string, int) known)) return known;
+        string text = _transfer?.Replace(given) ?? given;
+        int number = Machine.Program.NumberOf(text);
+        // The reader finds a name by its content, so equal names of the image are written as one.
+        if (number == ProgramCode.Unnumbered) text = Machine.Program.OwnString(text);
+        if (isLong) _resolved[given] = (text, number);
+        return (text, number);
     }
 
     private void Object(HeapObject item)
@@ -202,9 +218,14 @@ internal sealed class SnapshotWriter : ObjectVisitor
     private void Shared(HeapObject item)
     {
         int number = Machine.Program.NumberOf(item);
-        Tag(number >= 0 ? ObjectTag.ConstantObject : ObjectTag.LibraryObject);
-        if (number >= 0) _to.Number(number);
-        else _to.Text(LibraryNames.Of(Machine.Library).NameOf(item));
+        if (number < 0 && _libraryObjects.TryAdd(item, _libraryObjects.Count))
+        {
+            Tag(ObjectTag.LibraryObject);
+            _to.Text(LibraryNames.Of(Machine.Library).NameOf(item));
+            return;
+        }
+        Tag(number >= 0 ? ObjectTag.ConstantObject : ObjectTag.KnownLibraryObject);
+        _to.Number(number >= 0 ? number : _libraryObjects[item]);
     }
 
     private void WriteShape(Shape shape)

@@ -8,15 +8,18 @@ namespace Iridium.Vm.Values;
 /// <summary>
 /// Snapshots of version 2 programs:
 /// <code>
-///    0  magic "ESNP"          4  format version, 6         5  program hash, 32      37  id, 16
+///    0  magic "ESNP"          4  format version, 7         5  program hash, 32      37  id, 16
 ///   53  the state, as <see cref="SnapshotWriter"/> writes it; CRC-32C of all preceding bytes, 4
 /// </code>
 /// </summary>
 internal static class ValueSnapshot
 {
-    public const byte FormatVersion = 6;
+    public const byte FormatVersion = 7;
 
-    /// <summary>This format lacks the subclasses of a class and the capacity of a deque. Format 5 lacks some state that saves fuel.</summary>
+    /// <summary>
+    /// This format lacks the subclasses of a class and the capacity of a deque. Format 5 lacks some state that saves fuel, and format 6 repeats the
+    /// names of the library's objects.
+    /// </summary>
     private const byte OldestFormat = 4;
 
     private const int HeaderBytes = 53;

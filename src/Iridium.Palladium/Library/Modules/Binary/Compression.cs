@@ -29,6 +29,7 @@ internal static class Compression
         return (long)Crc32(bytes, (uint)(ulong)(PlainData.Integer(call[1]) & uint.MaxValue));
     }
 
+    [ChargedByCaller("The number of bytes.")]
     private static uint Crc32(ReadOnlySpan<byte> bytes, uint start)
     {
         uint sum = ~start;
@@ -36,6 +37,7 @@ internal static class Compression
         return ~sum;
     }
 
+    [Bounded("It builds a constant table.")]
     private static uint[] MakeRemainders()
     {
         var remainders = new uint[256];
@@ -52,9 +54,10 @@ internal static class Compression
     {
         ReadOnlySpan<byte> bytes = BytesLike.Read(call[0]);
         call.Work(1 + bytes.Length / 8 + ((call[1].Ref as BigIntegerObject)?.Size ?? 0) / 64);
-                return (long)Adler32(bytes, (uint)(ulong)(PlainData.Integer(call[1]) & uint.MaxValue));
+        return (long)Adler32(bytes, (uint)(ulong)(PlainData.Integer(call[1]) & uint.MaxValue));
     }
 
+    [ChargedByCaller("The number of bytes.")]
     private static uint Adler32(ReadOnlySpan<byte> bytes, uint start)
     {
         (uint low, uint high) = (start & 0xFFFF, start >> 16);
@@ -66,7 +69,8 @@ internal static class Compression
         return high << 16 | low;
     }
 
-    public static ProgramError Corrupt(string reason) => new(new ExceptionObject(Error, $"Error -3 while decompressing data: {reason}"));
+    public static ProgramError Corrupt([Bounded("It is a literal.")] string reason) =>
+        new(new ExceptionObject(Error, $"Error -3 while decompressing data: {reason}"));
 
     private static Value Compress(ref NativeCall call)
     {

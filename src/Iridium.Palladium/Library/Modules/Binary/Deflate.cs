@@ -26,6 +26,7 @@ internal static class Deflate
         var writer = new BitWriter(meter);
         if (isStored)
         {
+            meter.Scan<byte>(bytes.Length);
             int start = 0;
             do
             {
@@ -89,8 +90,8 @@ internal static class Deflate
         int place = last[Hash(bytes, index) % last.Length] - 1;
         for (int tries = 0; tries < MaxChainLength && place >= 0 && index - place < Window; tries++)
         {
-            int length = wanted.CommonPrefixLength(bytes[place..]);
             meter.Work(1);
+            int length = wanted.CommonPrefixLength(bytes[place..]);
             if (length > best) (best, distance) = (length, index - place);
             int next = before[place % Window] - 1;
             if (next >= place) break;
@@ -99,6 +100,7 @@ internal static class Deflate
         return (best, distance);
     }
 
+    [Bounded("A table has at most 30 steps.")]
     private static int WriteStep((int Base, int Bits)[] steps, int value, out int bits, out int rest)
     {
         int code = steps.Length - 1;
@@ -151,6 +153,7 @@ internal static class Deflate
         }
 
         /// <summary>Huffman codes are written most significant bit first.</summary>
+        [Bounded("A code has at most nine bits.")]
         public void WriteReversed(int code, int bits)
         {
             int reversed = 0;

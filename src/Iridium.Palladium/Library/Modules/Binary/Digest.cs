@@ -1,3 +1,5 @@
+using Iridium.Vm.Values;
+
 namespace Iridium.Palladium.Library.Modules.Binary;
 
 /// <summary>
@@ -17,6 +19,7 @@ internal abstract class Digest(string name, int size, int blockSize, int blockFu
         new Keccak("sha3_512", 64, 72, 6), new Keccak("shake_128", 0, 168, 0x1F), new Keccak("shake_256", 0, 136, 0x1F), new Blake2b(),
     }.ToDictionary(digest => digest.Name);
 
+    [Bounded("It is one of the names above.")]
     public string Name => name;
 
     public int Size => size;
@@ -32,5 +35,6 @@ internal abstract class Digest(string name, int size, int blockSize, int blockFu
     public abstract void Absorb(Span<ulong> words, ReadOnlySpan<byte> block, long length);
 
     /// <param name="block">A whole block, of which the first <paramref name="used"/> bytes, possibly all, are input; the rest is zero.</param>
+    [ChargedByCaller("The length of the result.")]
     public abstract void Finish(Span<ulong> words, Span<byte> block, int used, long length, Span<byte> result);
 }

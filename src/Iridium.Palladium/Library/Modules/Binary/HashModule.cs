@@ -16,6 +16,7 @@ internal static class HashModule
         { "compare_digest", "a, b, /", Compare },
     });
 
+    [Bounded("It builds a constant table, and its functions copy at most 16 bytes.")]
     private static NativeModule MakeHashes()
     {
         var members = new MemberTable
@@ -45,6 +46,7 @@ internal static class HashModule
             ReadOnlySpan<byte> key = call[2].IsNone ? [] : BytesLike.Read(call[2]);
             if (key.Length > 64) return call.Raise(ErrorKind.ValueError, "maximum key length is 64 bytes");
             byte[] salt = new byte[32];
+            call.Meter.Scan<byte>(salt.Length);
             if (call.Has(3) && !BytesLike.Read(call[3]).TryCopyTo(salt.AsSpan(..16)))
                 return call.Raise(ErrorKind.ValueError, "maximum salt length is 16 bytes");
             if (call.Has(4) && !BytesLike.Read(call[4]).TryCopyTo(salt.AsSpan(16..)))
@@ -64,6 +66,7 @@ internal static class HashModule
         };
     }
 
+    [Bounded("Only names of fewer than 32 characters are converted.")]
     public static Digest Find(string name) => name.Length < 32
         && (Digest.All.TryGetValue(name.ToLowerInvariant().Replace('-', '_'), out Digest? digest)
             || Digest.All.TryGetValue(name.ToLowerInvariant().Replace("-", ""), out digest))

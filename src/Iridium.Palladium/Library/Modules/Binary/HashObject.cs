@@ -71,7 +71,10 @@ internal sealed class HashObject(ClassObject type, DigestState? state, int size)
     private static Value Hexadecimal(ref NativeCall call)
     {
         byte[] bytes = Finish(ref call);
-        return call.Meter.NewString(2L * bytes.Length, bytes, static (text, bytes) => Convert.TryToHexStringLower(bytes, text, out _));
+        return call.Meter.NewString(2L * bytes.Length, bytes, WriteDigits);
+
+        [ChargedByCaller("The length of the text.")]
+        static void WriteDigits(Span<char> text, byte[] bytes) => Convert.TryToHexStringLower(bytes, text, out _);
     }
 
     private static Value Copy(ref NativeCall call)

@@ -2,11 +2,13 @@ using System.Buffers.Binary;
 using System.Numerics;
 using Iridium.Palladium.Library.Arithmetic;
 using Iridium.Palladium.Library.Modules.Mathematics;
+using Iridium.Vm.Values;
 using static System.Numerics.BitOperations;
 
 namespace Iridium.Palladium.Library.Modules.Binary;
 
 /// <summary>MD5, SHA-1 and SHA-2, which end their input alike: a one bit, zeros, and the length in bits.</summary>
+[Bounded("It works on one block, or builds constant tables.")]
 internal abstract class PaddedDigest(string name, int size, int blockSize, int blockFuel, bool isBigEndian = true)
     : Digest(name, size, blockSize, blockFuel)
 {
@@ -137,6 +139,7 @@ internal sealed class Sha256(string name, int size) : PaddedDigest(name, size, 6
 /// <summary>FIPS 180-4, sections 6.4 and 6.5.</summary>
 internal sealed class Sha512(string name, int size) : PaddedDigest(name, size, 128, blockFuel: 8)
 {
+    [Bounded("It copies eight words.")]
     public override void Begin(Span<ulong> words) => SquareRoots.AsSpan(Size == 64 ? 0 : 8, 8).CopyTo(words);
 
     public override void Absorb(Span<ulong> words, ReadOnlySpan<byte> block, long length)

@@ -6,6 +6,7 @@ namespace Iridium.Palladium.Library.Modules.Binary;
 /// <summary>A parsed <c>struct</c> format, such as <c>&lt;HI4s</c>.</summary>
 internal sealed class StructFormat
 {
+    [ChargedByCaller("The number of fields.")]
     private StructFormat(bool isBig, MeteredList<Field> fields, long size)
     {
         IsBig = isBig;
@@ -30,6 +31,7 @@ internal sealed class StructFormat
     public static ProgramError Fail(string message) => new(new ExceptionObject(Error, message));
 
     /// <exception cref="ProgramError">The format is invalid.</exception>
+    [ChargedByCaller("The length of the format.")]
     public static StructFormat Parse(Meter meter, string format)
     {
         int index = 0;
@@ -86,6 +88,7 @@ internal sealed class StructFormat
         public long Values => Letter == 'x' ? 0 : IsString ? 1 : Repeats;
     }
 
+    [ChargedByCaller("The size of the room.")]
     public void Write(Span<byte> room, Field field, Value value)
     {
         char letter = field.Letter;
@@ -136,6 +139,7 @@ internal sealed class StructFormat
         }
     }
 
+    [Bounded("An integer has at most eight bytes; a longer one is only compared.")]
     private static void WriteInteger(Span<byte> room, char letter, Value value)
     {
         if (value.IsFloat || !PlainData.IsNumber(value)) throw Fail("required argument is not an integer");

@@ -26,7 +26,7 @@ internal static class StructModule
         return StructFormat.Parse(call.Meter, text);
     }
 
-    private static Value Pack(ref NativeCall call, TupleObject values, string name = "pack")
+    private static Value Pack(ref NativeCall call, TupleObject values, [Bounded("It is a literal.")] string name = "pack")
     {
         StructFormat format = Format(ref call);
         if (values.Count != format.Count)
@@ -86,6 +86,7 @@ internal static class StructModule
                 $"pack_into requires a buffer of at least {offset + bytes.Length} bytes for packing " +
                 $"{bytes.Length} bytes at offset {offset} (actual buffer size is {buffer.Length})");
         }
+        call.Meter.Scan<byte>(bytes.Length);
         bytes.CopyTo(buffer[(int)offset..]);
         return Value.None;
     }
@@ -134,6 +135,7 @@ internal static class StructModule
         if (format.Size == 0) throw StructFormat.Fail("cannot iteratively unpack with a struct of length 0");
         if (bytes.Length % format.Size != 0)
             throw StructFormat.Fail($"iterative unpacking requires a buffer of a multiple of {format.Size} bytes");
+        call.Meter.Loop(bytes.Length / format.Size);
         var items = new ListObject(call.Meter);
         for (int start = 0; start < bytes.Length; start += (int)format.Size)
             items.Add(call.Meter, Read(call.Meter, format, bytes.Slice(start, (int)format.Size)));

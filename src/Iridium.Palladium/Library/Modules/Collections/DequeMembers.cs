@@ -223,11 +223,7 @@ internal static class DequeMembers
         DequeObject deque = Self(ref call);
         if (deque.Count == deque.MaxLength) return call.Raise(ErrorKind.IndexError, "deque already at its maximum size");
         long index = call.Integer(1);
-        int place = (int)Math.Clamp(index < 0 ? index + deque.Count : index, 0, deque.Count);
-        call.Meter.Loop(deque.Count - place);
-        deque.AddLast(call.Meter, call[2]);
-        for (int next = deque.Count - 1; next > place; next--) deque[next] = deque[next - 1];
-        deque[place] = call[2];
+        deque.Insert(call.Meter, (int)Math.Clamp(index < 0 ? index + deque.Count : index, 0, deque.Count), call[2]);
         return Value.None;
     }
 

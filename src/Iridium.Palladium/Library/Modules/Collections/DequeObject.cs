@@ -151,7 +151,23 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
         return item;
     }
 
-    /// <summary>Closes the gap from the end.</summary>
+    /// <summary>Moves the items on the shorter side. The deque must not be full.</summary>
+    public void Insert(Meter meter, int index, Value item)
+    {
+        meter.Loop(Math.Min(index, Count - index));
+        if (index < Count / 2)
+        {
+            AddFirst(meter, item);
+            for (int next = 0; next < index; next++) this[next] = this[next + 1];
+        }
+        else
+        {
+            AddLast(meter, item);
+            for (int next = Count - 1; next > index; next--) this[next] = this[next - 1];
+        }
+        this[index] = item;
+    }
+
     /// <summary>Moves the items on the shorter side.</summary>
     public void RemoveAt(Meter meter, int index)
     {
@@ -178,6 +194,7 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
 
     internal override ReadOnlySpan<Value> CopiedItems(Meter meter) => ToArray(meter);
 
+    [ChargedByCaller("The array.")]
     private Value[] CopyTo(Value[] items)
     {
         int behind = Math.Min(Count, _ring.Length - _first);

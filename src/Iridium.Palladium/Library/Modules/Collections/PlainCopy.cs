@@ -5,6 +5,7 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Collections;
 
 /// <summary><c>copy.deepcopy</c> for nested lists and dicts of immutable values, such as parsed JSON.</summary>
+[Bounded("Admit limits a copy to MaxItems items, and charges for them.")]
 internal sealed class PlainCopy(Meter meter)
 {
     /// <summary>Deeper structures are left to Python code, which needs no native stack.</summary>

@@ -23,6 +23,7 @@ internal static class DateClasses
     /// </summary>
     public static Value CompleteAsSubclass(ref NativeCall call, LibraryObject made) => CompleteAsSubclass(ref call, ClassOf(ref call), made);
 
+    [Bounded("There are at most eight arguments.")]
     public static Value CompleteAsSubclass(ref NativeCall call, ClassObject type, LibraryObject made)
     {
         if (type.IsBuiltIn) return Complete(ref call, made);
@@ -43,12 +44,22 @@ internal static class DateClasses
         : CompleteAsSubclass(ref call, DateTimeObject.FromUtc(utc, zone));
 
     /// <summary>Completes a call of <c>__repr__</c>.</summary>
+    [Bounded("Callers pass a few numbers, and the names of classes and zones are limited.")]
     public static Value Describe(ref NativeCall call, string fields, ZoneObject? zone = null, string last = "")
     {
         ClassObject type = ClassOf(ref call);
         string start = $"{(type.IsBuiltIn ? type.FullName : type.Name)}({fields}";
         return zone is ProgramZone ? call.Defer("datetime_describe", call.NewString(start), zone.Visible, last)
-            : call.NewString(zone is null ? $"{start}{last})" : $"{start}, tzinfo={ZoneMembers.Describe(zone)}{last})");
+            : call.NewString(zone is null ? $"{start}{last})" : $"{start}, tzinfo={ZoneMembers.Describe(call.Meter, zone)}{last})");
+    }
+
+    /// <summary>Quotes the start of a string, and charges for the characters that have to be classified one by one.</summary>
+    [Bounded("Literals.Of truncates.")]
+    public static string Quote(Meter meter, string text)
+    {
+        string literal = Literals.Of(text);
+        meter.Loop(literal.Length);
+        return literal;
     }
 
     /// <summary><c>__format__</c> calls <c>strftime</c> or <c>str</c>, including overrides.</summary>

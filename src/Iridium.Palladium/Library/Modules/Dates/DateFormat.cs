@@ -51,7 +51,13 @@ internal static class DateFormat
             };
             if (width > part?.Length) result.Append(part is [>= '0' and <= '9', ..] && flag is not ('_' or '-') ? '0' : ' ', width - part.Length);
             if (part is null) result.Append(format.AsSpan(start, index - start + 1));
-            else result.Append(flag == '^' || flag == '#' && "aAbB".Contains(format[index]) ? part.ToUpperInvariant() : part);
+            else if (flag == '^' || flag == '#' && "aAbB".Contains(format[index]))
+            {
+                // The name of a zone can have any length.
+                meter.Loop(part.Length);
+                part.AsSpan().ToUpperInvariant(result.Reserve(part.Length));
+            }
+            else result.Append(part);
         }
         return result.Finish();
     }

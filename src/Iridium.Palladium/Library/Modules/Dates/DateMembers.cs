@@ -73,7 +73,7 @@ internal static class DateMembers
         if (PlainData.Unwrap(call[1]).Ref is not string text)
             return call.Raise(ErrorKind.TypeError, "fromisoformat: argument must be str");
         return IsoText.TryParseDate(text, out int day) ? FromDay(ref call, day)
-            : call.Raise(ErrorKind.ValueError, $"Invalid isoformat string: {Literals.Of(text)}");
+            : call.Raise(ErrorKind.ValueError, $"Invalid isoformat string: {DateClasses.Quote(call.Meter, text)}");
     }
 
     private static Value Format(ref NativeCall call)

@@ -67,8 +67,7 @@ internal sealed class DateParser
             _found[name[0]] = subject.Slice(meter, state.Registers[2 * group], state.Registers[2 * group + 1]).String!;
         }
         if (_found.TryGetValue('z', out string? zone) && !Ascii.IsValid(zone))
-            _found['z'] = string.Concat(zone.EnumerateRunes().Select(
-                one => (char)(one.IsAscii ? one.Value : '0' + (int)Rune.GetNumericValue(one))));
+            _found['z'] = WithAsciiDigits(zone);
         MatchState.Return(state);
     }
 
@@ -90,6 +89,11 @@ internal sealed class DateParser
         return new DateTimeObject(day * TimeDeltaObject.Day + clock, zone);
     }
 
+    [Bounded("The pattern of an offset matches at most 16 characters.")]
+    private static string WithAsciiDigits(string offset) =>
+        string.Concat(offset.EnumerateRunes().Select(one => (char)(one.IsAscii ? one.Value : '0' + (int)Rune.GetNumericValue(one))));
+
+    [Prepaid("Expanding the directives makes the format at most ten times as long.")]
     private static string MakePattern(Meter meter, string format)
     {
         meter.TakeScratch(32L * format.Length);
@@ -118,6 +122,7 @@ internal sealed class DateParser
         return pattern.Finish();
     }
 
+    [Bounded("No pattern of a directive matches more than 16 characters.")]
     private int Number(char letter, int otherwise) =>
         _found.TryGetValue(letter, out string? text)
             ? text.TrimStart().EnumerateRunes().Aggregate(0, (number, digit) => 10 * number + (int)Rune.GetNumericValue(digit))
@@ -167,10 +172,12 @@ internal sealed class DateParser
         : _found.ContainsKey('w') ? (Number('w', 0) + 6) % 7
         : FindName('A', DateFormat.Weekdays, FindName('a', DateFormat.Weekdays, -1));
 
+    [Bounded("No pattern of a directive matches more than 16 characters.")]
     private int FindName(char letter, string[] names, int otherwise) =>
         !_found.TryGetValue(letter, out string? text) ? otherwise
         : Array.FindIndex(names, name => name.StartsWith(text, StringComparison.OrdinalIgnoreCase));
 
+    [Bounded("No pattern of a directive matches more than 16 characters.")]
     private long ReadClock()
     {
         int hour = Number('H', 0);
@@ -185,6 +192,7 @@ internal sealed class DateParser
         return TimeObject.Of(hour, Number('M', 0), Number('S', 0), fraction);
     }
 
+    [Bounded("No pattern of a directive matches more than 16 characters.")]
     private void ReadZone()
     {
         if (_found.TryGetValue('Z', out string? name)) ZoneName = name.ToUpperInvariant();

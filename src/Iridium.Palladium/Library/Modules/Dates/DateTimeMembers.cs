@@ -143,6 +143,7 @@ internal static class DateTimeMembers
         return ZoneObject.AreSame(zone, moment.Zone) ? moment : DateClasses.InZone(ref call, moment.Utc, zone);
     }
 
+    [Bounded("Seven numbers.")]
     private static Value Describe(ref NativeCall call)
     {
         DateTimeObject moment = Self(ref call);
@@ -218,6 +219,6 @@ internal static class DateTimeMembers
         if (PlainData.Unwrap(call[1]).Ref is not string text)
             return call.Raise(ErrorKind.TypeError, "fromisoformat: argument must be str");
         return IsoText.TryParse(text, out DateTimeObject? moment) ? DateClasses.CompleteAsSubclass(ref call, moment!)
-            : call.Raise(ErrorKind.ValueError, $"Invalid isoformat string: {Literals.Of(text)}");
+            : call.Raise(ErrorKind.ValueError, $"Invalid isoformat string: {DateClasses.Quote(call.Meter, text)}");
     }
 }

@@ -36,6 +36,6 @@ internal static class DateTimeModule
         microseconds is { } known ? TimeDeltaObject.Of(0, known) : Value.None;
 
     public static ProgramError InvalidOffset(TimeDeltaObject offset) => ProgramErrors.Value(
-        "offset must be a timedelta strictly between -timedelta(hours=24) and timedelta(hours=24), not " +
+        $"offset must be a timedelta strictly between -timedelta(hours=24) and timedelta(hours=24), not " +
         $"{offset.Describe()}.");
 }

@@ -1,3 +1,4 @@
+using Iridium.Palladium.Library.Formatting;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Dates;
@@ -5,6 +6,9 @@ namespace Iridium.Palladium.Library.Modules.Dates;
 /// <summary>Tuples with named fields, such as <c>time.struct_time</c>.</summary>
 internal static class FieldTuple
 {
+    /// <summary>The size of an integer of 1,024 bits. Of a longer one, only the type is shown.</summary>
+    private const int MaxShownBytes = 200;
+
     public static ClassObject TimeType { get; } = new("struct_time", "time", Classes.Tuple);
 
     public static ClassObject WeekType { get; } = new("IsoCalendarDate", "datetime", Classes.Tuple);
@@ -38,7 +42,20 @@ internal static class FieldTuple
         return new TupleObject([year, week, weekday], WeekType);
     }
 
-    private static MemberTable Make(ClassObject type, string fullName, params string[] names)
+    /// <summary>Gets a field of the receiver. A descriptor's <c>__get__</c> can be given any tuple, also a shorter one.</summary>
+    public static Value Field(ref NativeCall call, ClassObject type, int index) =>
+        call[0].Ref is TupleObject tuple && index < tuple.Count ? tuple[index]
+            : call.Raise(ErrorKind.TypeError, $"descriptor for '{type.Name}' objects doesn't apply to a '{call.TypeNameAt(0)}' object");
+
+    /// <summary>Appends a short description of an item, which a program can set to any value.</summary>
+    public static void AppendItem(ref TextBuffer text, string prefix, Value item)
+    {
+        text.Append(prefix);
+        text.Append(item.Ref is BigIntegerObject { Size: <= MaxShownBytes } big ? NumberText.Of(text.Meter, big.Number) : item.ToString());
+    }
+
+    private static MemberTable Make(
+        ClassObject type, [Bounded("A literal.")] string fullName, [Bounded("Literals.")] params string[] names)
     {
         var table = new MemberTable
         {
@@ -56,16 +73,23 @@ internal static class FieldTuple
                 "__repr__", "self, /", (ref NativeCall call) =>
                 {
                     ReadOnlySpan<Value> items = call.Object<TupleObject>(0).Items;
-                    string[] parts = call.Meter.Scratch<string>(names.Length);
-                    for (int index = 0; index < names.Length; index++) parts[index] = $"{names[index]}={items[index]}";
-                    return call.NewString($"{fullName}({string.Join(", ", parts)})");
+                    var text = new TextBuffer(call.Meter);
+                    text.Append(fullName);
+                    for (int index = 0; index < names.Length; index++)
+                    {
+                        text.Append(index == 0 ? "(" : ", ");
+                        text.Append(names[index]);
+                        AppendItem(ref text, "=", items[index]);
+                    }
+                    text.Append(')');
+                    return text.Finish();
                 }
             },
         };
         for (int index = 0; index < names.Length; index++)
         {
             int place = index;
-            table.Add(names[index], (ref NativeCall call) => call.Object<TupleObject>(0)[place]);
+            table.Add(names[index], (ref NativeCall call) => Field(ref call, type, place));
         }
         foreach (string name in type == TimeType ? ["tm_zone", "tm_gmtoff"] : Array.Empty<string>())
             table.Add(name, (ref NativeCall call) =>

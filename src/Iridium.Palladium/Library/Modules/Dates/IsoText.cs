@@ -6,6 +6,7 @@ namespace Iridium.Palladium.Library.Modules.Dates;
 /// <summary>Formats and parses ISO 8601 dates and times.</summary>
 internal static class IsoText
 {
+    [Bounded("The separator is one code point.")]
     public static string Of(DateTimeObject moment, string separator, string precision) => string.Concat(
         moment.Date.ToString("O", CultureInfo.InvariantCulture), separator,
         Time(moment.OfDay, precision), moment.Offset is { } offset ? Offset(offset) : "");
@@ -16,6 +17,7 @@ internal static class IsoText
     /// <param name="microseconds">The time since midnight.</param>
     /// <param name="precision">Python's <c>timespec</c>.</param>
     /// <exception cref="ProgramError">The precision is unknown.</exception>
+    [Bounded("At most 15 characters.")]
     public static string Time(long microseconds, string precision)
     {
         // The round-trip format is HH:mm:ss.fffffff, and far faster than any custom one.
@@ -34,6 +36,7 @@ internal static class IsoText
     }
 
     /// <summary>Formats an offset such as <c>+01:00</c>, with seconds only if they are nonzero.</summary>
+    [Bounded("The separator is a colon or empty.")]
     public static string Offset(long offset, string separator = ":")
     {
         long size = Math.Abs(offset);
@@ -75,13 +78,14 @@ internal static class IsoText
 
     /// <summary>Reads <c>10:11:12.5+01:00</c> and shorter forms.</summary>
     /// <exception cref="ProgramError">There is no such time.</exception>
+    [Bounded("It rejects more than 1,000 characters, and scans them with vector instructions.")]
     public static bool TryParseTime(ReadOnlySpan<char> text, out long microseconds, out ZoneObject? zone)
     {
         zone = null;
         const int maxLength = 1000;
-                microseconds = 0;
-                if (text.Length > maxLength) return false;
-                int sign = text.IndexOfAny('+', '-', 'Z');
+        microseconds = 0;
+        if (text.Length > maxLength) return false;
+        int sign = text.IndexOfAny('+', '-', 'Z');
         ReadOnlySpan<char> clock = sign < 0 ? text : text[..sign];
         // CPython skips a space before the zone, as git writes it, except after a fraction of fewer than six digits.
         if (sign > 0 && clock[^1] == ' ' && clock.IndexOfAny('.', ',') is var point && (point < 0 || clock.Length - point > 7))
@@ -125,6 +129,7 @@ internal static class IsoText
         return text[5] != 'W' ? 10 : text.Length > 9 && text[8] == '-' && char.IsAsciiDigit(text[9]) ? 10 : 8;
     }
 
+    [Bounded("TryParseTime limits the length.")]
     private static bool TryParseParts(
         ReadOnlySpan<char> text, out long fraction, out int hour, out int minute, out int second)
     {
@@ -140,15 +145,12 @@ internal static class IsoText
         at += 2 + colon;
         if (at == text.Length) return true;
         if (text[at] is not ('.' or ',') && (colon == 0 || text[at] != ':') || at + 1 == text.Length) return false;
-        long unit = 100_000;
-        for (at++; at < text.Length; at++, unit /= 10)
-        {
-            if (!char.IsAsciiDigit(text[at])) return false;
-            fraction += (text[at] - '0') * unit;
-        }
+        if (text[++at..].ContainsAnyExceptInRange('0', '9')) return false;
+        for (long unit = 100_000; at < text.Length && unit > 0; at++, unit /= 10) fraction += (text[at] - '0') * unit;
         return true;
     }
 
+    [Bounded("Callers read at most four digits.")]
     private static bool TryRead(ReadOnlySpan<char> text, int start, int count, out int number)
     {
         number = 0;

@@ -53,6 +53,7 @@ internal static class TimeDeltaMembers
     private static double ToSeconds(Meter meter, TimeDeltaObject duration) => ToSeconds(meter, duration.Total);
 
     /// <summary>Divides and rounds half to even.</summary>
+    [ChargedByCaller("The division.")]
     public static BigInteger DivideRounded(BigInteger left, BigInteger right)
     {
         if (right.Sign < 0) (left, right) = (-left, -right);
@@ -69,6 +70,7 @@ internal static class TimeDeltaMembers
             if (PlainData.Unwrap(call[index]).Ref is BigIntegerObject big) call.Work(big.Size);
     }
 
+    [Prepaid("Each argument is multiplied by one word, and a float has at most 1,024 bits.")]
     private static Value Make(ref NativeCall call)
     {
         if (SumOfSmallIntegers(ref call) is { } duration) return WithClass(ref call, duration);
@@ -129,6 +131,7 @@ internal static class TimeDeltaMembers
         return TimeDeltaObject.Of(Self(ref call).Days + sign * other.Days, Self(ref call).OfDay + sign * other.OfDay);
     }
 
+    [Prepaid("A duration has at most 67 bits, so the work is linear.")]
     private static Value Multiply(ref NativeCall call)
     {
         Value factor = PlainData.Unwrap(call[1]);
@@ -146,6 +149,7 @@ internal static class TimeDeltaMembers
             : SingletonObject.NotImplemented;
     }
 
+    [Prepaid("A duration has at most 67 bits, so the work is linear.")]
     private static Value Divide(ref NativeCall call)
     {
         if (call[1].Ref is TimeDeltaObject { ShortTotal: not 0 and { } unit } && Self(ref call).ShortTotal is { } duration) return (double)duration / unit;
@@ -191,6 +195,7 @@ internal static class TimeDeltaMembers
     }
 
     /// <summary>A float as a fraction.</summary>
+    [Bounded("The terms of a float have at most 1,127 bits.")]
     private static (BigInteger Above, BigInteger Below) Ratio(double number)
     {
         if (double.IsNaN(number)) throw ProgramErrors.Value("cannot convert NaN to integer ratio");

@@ -94,6 +94,7 @@ internal sealed class TimeDeltaObject : LibraryObject
     }
 
     /// <summary>Formats as <c>datetime.timedelta(days=1, seconds=5)</c>.</summary>
+    [Bounded("Three numbers and the name of a class.")]
     public string Describe()
     {
         var parts = new List<string>();

@@ -48,6 +48,7 @@ internal static class TimeMembers
         TimeObject.Of(call.Integer(1), call.Integer(2), call.Integer(3), call.Integer(4)),
         ZoneMembers.Read(call[5]), DateTimeMembers.ReadFold(ref call, 6)));
 
+    [Bounded("Four numbers.")]
     private static Value Describe(ref NativeCall call)
     {
         TimeObject clock = Self(ref call);
@@ -88,6 +89,6 @@ internal static class TimeMembers
         return IsoText.TryParseTime(
             text.AsSpan(text.StartsWith('T') ? 1 : 0), out long microseconds, out ZoneObject? zone)
             ? DateClasses.CompleteAsSubclass(ref call, new TimeObject(microseconds, zone))
-            : call.Raise(ErrorKind.ValueError, $"Invalid isoformat string: {Literals.Of(text)}");
+            : call.Raise(ErrorKind.ValueError, $"Invalid isoformat string: {DateClasses.Quote(call.Meter, text)}");
     }
 }

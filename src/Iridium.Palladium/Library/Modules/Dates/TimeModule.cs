@@ -86,6 +86,7 @@ internal static class TimeModule
         return parts;
     }
 
+    [Bounded("It accepts only nine items.")]
     private static long[] Fields(Value given) => given.Ref is TupleObject { Count: 9 } parts
         ? Array.ConvertAll((Value[])[.. parts.Items], part => PlainData.Unwrap(part) is { IsIntegral: true, Bits: var number }
             ? number == (int)number ? number : throw ProgramErrors.Overflow("signed integer is greater than maximum")

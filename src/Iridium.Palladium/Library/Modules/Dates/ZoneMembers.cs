@@ -13,7 +13,7 @@ internal static class ZoneMembers
         { "dst", "self, dt, /", (ref NativeCall call) => Saving(Self(ref call), Moment(ref call)) },
         { "tzname", "self, dt, /", (ref NativeCall call) => Name(Self(ref call), Moment(ref call)) },
         { "fromutc", "self, dt, /", FromUtc },
-        { "__repr__", "self, /", (ref NativeCall call) => call[0].Ref is ZoneObject zone ? call.NewString(Describe(zone))
+        { "__repr__", "self, /", (ref NativeCall call) => call[0].Ref is ZoneObject zone ? call.NewString(Describe(call.Meter, zone))
             : call.Call(StandardLibrary.Instance.Members[Classes.Object]["__repr__"], call[0]) },
     };
 
@@ -48,12 +48,13 @@ internal static class ZoneMembers
         moment is null && zone is { NeedsDate: true } ? Value.None
         : DateTimeModule.Duration(zone?.SavingAt(moment?.Microseconds ?? 0, moment is { IsSecond: true }));
 
-    public static string Describe(ZoneObject zone) => zone switch
+    [Bounded("The key of a region is in the database, and a quoted name is truncated.")]
+    public static string Describe(Meter meter, ZoneObject zone) => zone switch
     {
         RegionZone region => $"zoneinfo.ZoneInfo(key={Literals.Of(region.Key)})",
         FixedZone { Name: null, Offset: 0 } => "datetime.timezone.utc",
         FixedZone { Name: { } name } named =>
-            $"datetime.timezone({TimeDeltaObject.Of(0, named.Offset).Describe()}, {Literals.Of(name)})",
+            $"datetime.timezone({TimeDeltaObject.Of(0, named.Offset).Describe()}, {DateClasses.Quote(meter, name)})",
         _ => $"datetime.timezone({TimeDeltaObject.Of(0, ((FixedZone)zone).Offset).Describe()})",
     };
 
@@ -93,9 +94,12 @@ internal static class ZoneMembers
         call.Work(key.Length / 8);
         if (call.Machine.Singletons?.Get(key).Ref is RegionZone known) return known;
         call.Work(50 + key.Length);
-        if (key.Split('/').Any(part => part is "" or "." or ".."))
-            throw ProgramErrors.Value($"ZoneInfo keys must be normalized relative paths, got: {key}");
+        foreach (Range part in key.AsSpan().Split('/'))
+        {
+            if (key.AsSpan(part) is "" or "." or "..")
+                throw ProgramErrors.Value($"ZoneInfo keys must be normalized relative paths, got: {key}");
+        }
         return RegionZone.Find(key) is { } zone ? call.Machine.AddSingleton(key, zone) : call.Raise(
-            new ExceptionObject(ZoneInfoModule.NotFound, $"No time zone found with key {key}"));
+            new ExceptionObject(ZoneInfoModule.NotFound, call.Meter.Interpolate($"No time zone found with key {key}")));
     }
 }

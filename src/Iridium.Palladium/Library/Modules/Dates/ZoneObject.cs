@@ -117,6 +117,7 @@ internal sealed class RegionZone : ZoneObject
 
     public static ClassObject Type { get; } = new("ZoneInfo", "zoneinfo", BaseType, () => new RegionZone());
 
+    [Bounded("It is the name of a zone in the database.")]
     public string Key => _key!;
 
     public override bool NeedsDate => Table.NeedsDate;
@@ -124,6 +125,7 @@ internal sealed class RegionZone : ZoneObject
     private ZoneTable Table => _table ??= ZoneTable.Of(DateTimeZoneProviders.Tzdb[Key]);
 
     /// <summary>The region of a name such as <c>Europe/Berlin</c>, or null.</summary>
+    [ChargedByCaller("The length of the key.")]
     public static RegionZone? Find(string key) =>
         DateTimeZoneProviders.Tzdb.GetZoneOrNull(key) is { } zone && zone.Id == key ? new RegionZone(key) : null;
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Iridium.Vm.Values;
 using NodaTime;
 using NodaTime.TimeZones;
 
@@ -32,9 +33,11 @@ internal sealed class ZoneTable
     public bool NeedsDate { get; }
 
     /// <remarks>Noda Time creates a new zone for each name such as <c>UTC+05</c>, so the tables of fixed offsets are not kept.</remarks>
+    [Bounded("There is one shared table for each region of the database.")]
     public static ZoneTable Of(DateTimeZone zone) => zone.MinOffset == zone.MaxOffset ? new ZoneTable(zone) : Tables.GetOrAdd(zone, static zone => new ZoneTable(zone));
 
     /// <summary>For a local time that is skipped or repeated, the first occurrence is before the transition and the second is after it (PEP 495).</summary>
+    [Bounded("A binary search of a few hundred periods.")]
     public Period AtLocal(long local, bool isSecond)
     {
         local = InTable(local);
@@ -50,6 +53,7 @@ internal sealed class ZoneTable
     }
 
     /// <param name="isSecond">Whether the instant's local time has occurred before.</param>
+    [Bounded("A binary search of a few hundred periods.")]
     public long OffsetAtUtc(long utc, out bool isSecond)
     {
         utc = InTable(utc);

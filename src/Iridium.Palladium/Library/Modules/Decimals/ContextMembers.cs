@@ -35,7 +35,7 @@ internal static class ContextMembers
         Value plain = PlainData.Unwrap(value);
         if (name == "rounding")
         {
-            int rounding = Array.IndexOf(DecimalContext.RoundingNames, plain.String);
+            int rounding = DecimalContext.FindRounding(plain.String);
             context.Rounding = rounding >= 0 ? (DecimalRounding)rounding : throw ProgramErrors.Type(
                 "valid values for rounding are:\n  [ROUND_CEILING, ROUND_FLOOR, ROUND_UP, ROUND_DOWN,\n" +
                 "   ROUND_HALF_UP, ROUND_HALF_DOWN, ROUND_HALF_EVEN,\n   ROUND_05UP]");
@@ -103,10 +103,16 @@ internal static class ContextMembers
                 return Value.None;
             });
         }
+        AddOperations(table);
+        return table;
+    }
+
+    [Bounded("It builds a static table.")]
+    private static void AddOperations(MemberTable table)
+    {
         foreach ((string parameters, string names) in Operations)
             foreach (string[] name in names.Split(' ').Select(name => name.Split(':')))
                 table.Add(name[0], parameters, (ref NativeCall call) => Apply(ref call, name[^1]));
-        return table;
     }
 
     /// <summary>Runs a <c>Decimal</c> method with this context as the current one.</summary>
@@ -160,11 +166,12 @@ internal static class ContextMembers
 
     private static Value Clear(DictObject signals)
     {
-        SetSignals(signals, new ListObject(Meter.Unlimited()));
+        foreach (string name in DecimalSignals.Names) DecimalContext.Set(signals, name, false);
         return Value.None;
     }
 
     /// <summary>Sets exactly the signals in a list.</summary>
+    [ChargedByCaller("The length of a list.")]
     private static void SetSignals(DictObject signals, Value given)
     {
         ReadOnlySpan<Value> items = given.Ref is ListObject list ? list.Items : default;

@@ -8,6 +8,7 @@ namespace Iridium.Palladium.Library.Modules.Decimals;
 /// </summary>
 internal static class DecimalArithmetic
 {
+    [ChargedByCaller("The operands, with DecimalObject.Charge.")]
     public static DecimalObject Add(DecimalContext context, DecimalObject left, DecimalObject right)
     {
         if (SmallDecimals.Add(left, right, subtracts: false) is { } exact) return context.Finish(exact);
@@ -46,10 +47,12 @@ internal static class DecimalArithmetic
         return context.Finish(new DecimalObject(isBelow, BigInteger.Abs(sum), Math.Min(high.Exponent, low.Exponent)));
     }
 
+    [ChargedByCaller("The operands, with DecimalObject.Charge.")]
     public static DecimalObject Subtract(DecimalContext context, DecimalObject left, DecimalObject right) =>
         SmallDecimals.Add(left, right, subtracts: true) is { } exact ? context.Finish(exact)
         : Add(context, left, right.IsNan ? right : right.WithSign(!right.IsNegative));
 
+    [ChargedByCaller("The operands, with DecimalObject.Charge.")]
     public static DecimalObject Multiply(Meter meter, DecimalContext context, DecimalObject left, DecimalObject right)
     {
         if (SmallDecimals.Multiply(left, right) is { } exact) return context.Finish(exact);
@@ -64,6 +67,7 @@ internal static class DecimalArithmetic
             isNegative, IntegerArithmetic.Multiply(meter, left.Digits, right.Digits), left.Exponent + right.Exponent));
     }
 
+    [ChargedByCaller("The operands, with DecimalObject.Charge.")]
     public static DecimalObject Divide(Meter meter, DecimalContext context, DecimalObject left, DecimalObject right)
     {
         if (SmallDecimals.Divide(left, right) is { } exact) return context.Finish(exact);
@@ -99,6 +103,7 @@ internal static class DecimalArithmetic
     }
 
     /// <summary>Removes trailing zeros while the exponent stays below a limit.</summary>
+    [ChargedByCaller("The digits, with PowersOfTen.Charge.")]
     public static (BigInteger Digits, long Exponent) Strip(BigInteger digits, long exponent, long max)
     {
         // Each trailing zero is also a factor of two. Removing a million zeros one at a time would take minutes.
@@ -113,6 +118,7 @@ internal static class DecimalArithmetic
     }
 
     /// <summary>Returns the integer quotient and the remainder, which has the sign of the dividend.</summary>
+    [ChargedByCaller("The operands, with DecimalObject.Charge.")]
     public static (DecimalObject Quotient, DecimalObject Remainder) IntegerDivide(
         Meter meter, DecimalContext context, DecimalObject left, DecimalObject right, bool wantsQuotient = true, bool wantsRest = true)
     {
@@ -159,6 +165,7 @@ internal static class DecimalArithmetic
     }
 
     /// <summary>Changes a number's exponent by rounding or by padding with zeros.</summary>
+    [ChargedByCaller("The operand, and any zeros that are appended.")]
     public static DecimalObject Rescale(DecimalObject number, long exponent, DecimalRounding rounding)
     {
         if ((SmallDecimals.Rescale(number, exponent, rounding) ?? WideDecimals.Rescale(number, exponent, rounding)) is { } quick) return quick;
@@ -171,6 +178,7 @@ internal static class DecimalArithmetic
                     exponent);
     }
 
+    [ChargedByCaller("The operands, with DecimalObject.Charge.")]
     public static DecimalObject Quantize(
         DecimalContext context, DecimalObject number, DecimalObject pattern, DecimalRounding rounding)
     {
@@ -187,6 +195,7 @@ internal static class DecimalArithmetic
     }
 
     /// <summary>Signals any loss of digits from <see cref="Rescale"/> and returns its result.</summary>
+    [ChargedByCaller("The operands, with DecimalObject.Charge.")]
     public static DecimalObject Signaled(DecimalContext context, DecimalObject number, DecimalObject result)
     {
         if (result.Exponent > number.Exponent && !number.IsZero)
@@ -195,7 +204,8 @@ internal static class DecimalArithmetic
     }
 
     /// <summary>Returns the result if an operand is NaN; otherwise null.</summary>
-    public static DecimalObject? FindSpecial(DecimalContext context, params ReadOnlySpan<DecimalObject> numbers)
+    public static DecimalObject? FindSpecial(
+        DecimalContext context, [Bounded("The operands of one operation.")] params ReadOnlySpan<DecimalObject> numbers)
     {
         foreach (DecimalObject number in numbers)
             if (number.Kind == DecimalKind.SignalingNan) return context.Invalid();

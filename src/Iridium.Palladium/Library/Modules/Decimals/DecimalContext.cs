@@ -112,6 +112,10 @@ internal sealed class DecimalContext : LibraryObject
         return copy;
     }
 
+    /// <returns>The index in <see cref="RoundingNames"/>, or -1.</returns>
+    [Bounded("It compares with eight short names.")]
+    public static int FindRounding(string? name) => Array.IndexOf(RoundingNames, name);
+
     public static bool IsSet(DictObject signals, string name) =>
         IndexOf(signals, name) is >= 0 and int index && signals.ItemAt(index) is { IsNone: false } value && value.Bits != 0;
 
@@ -125,6 +129,7 @@ internal sealed class DecimalContext : LibraryObject
     /// <summary>Searches linearly, because each program hashes types differently and there are only a few.</summary>
     private static int IndexOf(DictObject signals, string name) => IndexOf(signals, DecimalSignals.Types[name]);
 
+    [Bounded("It looks at 32 entries at most.")]
     private static int IndexOf(DictObject signals, ClassObject signal)
     {
         const int maxEntries = 32;
@@ -150,6 +155,7 @@ internal sealed class DecimalContext : LibraryObject
     }
 
     /// <summary>Applies the context's precision and exponent range to a result.</summary>
+    [ChargedByCaller("The operand, with DecimalObject.Charge.")]
     public DecimalObject Finish(DecimalObject number)
     {
         if (!number.Class.IsBuiltIn) number = number.WithSign(number.IsNegative);
@@ -186,7 +192,11 @@ internal sealed class DecimalContext : LibraryObject
             : new DecimalObject(number.IsNegative, 0, 0, DecimalKind.Infinite);
     }
 
-    public DecimalObject Largest(bool isNegative) => new(isNegative, PowersOfTen.Of(Meter, _precision) - 1, _emax - _precision + 1);
+    public DecimalObject Largest(bool isNegative)
+    {
+        PowersOfTen.Charge(Meter, _precision);
+        return new(isNegative, PowersOfTen.Of(_precision) - 1, _emax - _precision + 1);
+    }
 
     public void SignalRounding(bool isExact)
     {
@@ -199,6 +209,7 @@ internal sealed class DecimalContext : LibraryObject
     }
 
     /// <summary>Drops the last digits of a number.</summary>
+    [ChargedByCaller("The digits, with PowersOfTen.Charge.")]
     public static BigInteger Round(
         BigInteger digits, long dropped, bool isNegative, DecimalRounding rounding, out bool isExact)
     {

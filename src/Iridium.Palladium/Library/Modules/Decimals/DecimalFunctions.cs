@@ -11,13 +11,14 @@ internal static class DecimalFunctions
     /// <summary>The number of guard digits.</summary>
     private const int Guard = 12;
 
+    [ChargedByCaller("The operand, with DecimalObject.Charge.")]
     public static DecimalObject Sqrt(Meter meter, DecimalContext context, DecimalObject number)
     {
         if (DecimalArithmetic.FindSpecial(context, number) is { } special) return special;
         if (number.IsZero) return context.Finish(new DecimalObject(number.IsNegative, 0, number.Exponent >> 1));
         if (number.IsNegative) return context.Invalid();
         if (!number.IsFinite) return number;
-        long precision = Check(meter, context.Precision);
+        long precision = ChargePrecision(meter, context.Precision);
         long ideal = number.Exponent >> 1;
         long exponent = ideal - precision - 1;
         exponent = Math.Min(exponent, ideal - precision - 1 + PowersOfTen.CountDigits(number.Digits) / 2);
@@ -31,6 +32,7 @@ internal static class DecimalFunctions
         return FinishHalfEven(context, new DecimalObject(false, root, exponent));
     }
 
+    [ChargedByCaller("The operand, with DecimalObject.Charge.")]
     public static DecimalObject Exp(Meter meter, DecimalContext context, DecimalObject number)
     {
         if (DecimalArithmetic.FindSpecial(context, number) is { } special) return special;
@@ -41,10 +43,11 @@ internal static class DecimalFunctions
             return FinishHalfEven(context, number.IsNegative ? new DecimalObject(false, 1, -10 * DecimalContext.MaxExponent)
                 : new DecimalObject(false, 1, 10 * DecimalContext.MaxExponent));
         }
-        int places = (int)CheckSeries(meter, context.Precision) + Guard;
+        int places = (int)ChargeSeries(meter, context.Precision) + Guard;
         return FinishHalfEven(context, ExpFixed(ToFixed(number, places + 10), places + 10, places));
     }
 
+    [ChargedByCaller("The operand, with DecimalObject.Charge.")]
     public static DecimalObject Ln(Meter meter, DecimalContext context, DecimalObject number)
     {
         if (FindLogarithm(context, number) is { } special) return special;
@@ -53,6 +56,7 @@ internal static class DecimalFunctions
         return FinishHalfEven(context, FromFixed(LnFixed(number, places), places));
     }
 
+    [ChargedByCaller("The operand, with DecimalObject.Charge.")]
     public static DecimalObject Log10(Meter meter, DecimalContext context, DecimalObject number)
     {
         if (FindLogarithm(context, number) is { } special) return special;
@@ -64,6 +68,7 @@ internal static class DecimalFunctions
         return FinishHalfEven(context, FromFixed(result, places));
     }
 
+    [ChargedByCaller("The operands, with DecimalObject.Charge.")]
     public static DecimalObject Power(Meter meter, DecimalContext context, DecimalObject number, DecimalObject exponent)
     {
         if (DecimalArithmetic.FindSpecial(context, number, exponent) is { } special) return special;
@@ -88,7 +93,7 @@ internal static class DecimalFunctions
                 : new DecimalObject(false, 0, 0);
         if (isInteger && (order == 0 && size.Exponent == 0 || exponent.Adjusted < 6))
             return PowerOfInteger(meter, context, number, (int)(whole % 1_000_000), exponent.IsNegative);
-        int places = (int)CheckSeries(meter, context.Precision) + Guard;
+        int places = (int)ChargeSeries(meter, context.Precision) + Guard;
         int more = places + (int)Math.Clamp(exponent.Adjusted, 0, 30) + 10;
         BigInteger product = LnFixed(size, more) * (exponent.IsNegative ? -exponent.Digits : exponent.Digits);
         product = exponent.Exponent >= 0 ? product * PowersOfTen.Of(Math.Min(exponent.Exponent, 40))
@@ -105,11 +110,13 @@ internal static class DecimalFunctions
     /// Computes a power by repeated squaring. Results that fit are exact. Others are rounded along the way, with extra
     /// digits.
     /// </summary>
+    [ChargedByCaller("The operands, with DecimalObject.Charge.")]
     private static DecimalObject PowerOfInteger(
         Meter meter, DecimalContext context, DecimalObject number, int exponent, bool isInverse)
     {
         const int maxExactDigits = 300;
-        if (!isInverse && number.SmallDigits > 0 && (long)number.DigitCount * exponent <= maxExactDigits)
+        if (!isInverse && number.SmallDigits > 0 && (long)number.DigitCount * exponent <= maxExactDigits
+            && Math.Abs(number.Exponent) <= DecimalObject.MaxExponent)
         {
             meter.Work(8);
             return context.Finish(new DecimalObject(
@@ -117,7 +124,7 @@ internal static class DecimalFunctions
         }
         var work = new DecimalContext(meter)
         {
-            Precision = Check(meter, context.Precision)
+            Precision = ChargePrecision(meter, context.Precision)
                 + Guard, Emin = -10 * DecimalContext.MaxExponent, Emax = 10 * DecimalContext.MaxExponent,
         };
         foreach (string name in DecimalSignals.Names)
@@ -133,6 +140,7 @@ internal static class DecimalFunctions
         return context.Finish(result);
     }
 
+    [ChargedByCaller("The operand, with DecimalObject.Charge.")]
     private static DecimalObject FinishHalfEven(DecimalContext context, DecimalObject number)
     {
         DecimalRounding rounding = context.Rounding;
@@ -148,7 +156,7 @@ internal static class DecimalFunctions
     }
 
     /// <summary>The work grows faster than the square of the digits.</summary>
-    private static long Check(Meter meter, long precision)
+    private static long ChargePrecision(Meter meter, long precision)
     {
         if (precision > 20_000) throw ProgramErrors.Memory();
         meter.Work(1000 + 40 * precision + precision * precision / 50 * (1 + precision / 500));
@@ -156,9 +164,9 @@ internal static class DecimalFunctions
     }
 
     /// <summary>A logarithm or exponential sums a few terms for each digit, and each term is a multiplication and a division.</summary>
-    private static long CheckSeries(Meter meter, long precision)
+    private static long ChargeSeries(Meter meter, long precision)
     {
-        meter.Work(Check(meter, precision) * precision / 2 * (1000 + precision) / 1000);
+        meter.Work(ChargePrecision(meter, precision) * precision / 2 * (1000 + precision) / 1000);
         return precision;
     }
 
@@ -171,12 +179,14 @@ internal static class DecimalFunctions
     }
 
     /// <summary>Near 1, the logarithm has many leading zeros.</summary>
+    [ChargedByCaller("The operand, with DecimalObject.Charge.")]
     private static int LogarithmPlaces(Meter meter, DecimalContext context, DecimalObject number)
     {
-        int places = (int)CheckSeries(meter, context.Precision) + Guard;
-        return number.Adjusted is 0 or -1 ? (int)CheckSeries(meter, places + PowersOfTen.CountDigits(number.Digits)) : places;
+        int places = (int)ChargeSeries(meter, context.Precision) + Guard;
+        return number.Adjusted is 0 or -1 ? (int)ChargeSeries(meter, places + PowersOfTen.CountDigits(number.Digits)) : places;
     }
 
+    [ChargedByCaller("The operand and the places.")]
     private static BigInteger ToFixed(DecimalObject number, int places)
     {
         long shift = number.Exponent + places;
@@ -191,12 +201,13 @@ internal static class DecimalFunctions
     /// <param name="number">A fixed-point number.</param>
     /// <param name="places">Its number of decimal places.</param>
     /// <param name="digits">The significant digits of the result.</param>
+    [ChargedByCaller("The places, with ChargeSeries.")]
     private static DecimalObject ExpFixed(BigInteger number, int places, int digits)
     {
         BigInteger one = PowersOfTen.Of(places);
         BigInteger ln10 = LnFixed(new DecimalObject(false, 10, 0), places);
         // e^x = 10^n * e^r with a small r, which is then halved several times.
-        BigInteger power = DivideRounded(number, ln10);
+        BigInteger power = Dates.TimeDeltaMembers.DivideRounded(number, ln10);
         BigInteger rest = number - power * ln10;
         const int Halvings = 8;
         rest >>= Halvings;
@@ -212,13 +223,11 @@ internal static class DecimalFunctions
             false, sum / PowersOfTen.Of(Math.Max(0, places - digits)), (long)power - Math.Min(places, digits));
     }
 
-    private static BigInteger DivideRounded(BigInteger left, BigInteger right) =>
-        Dates.TimeDeltaMembers.DivideRounded(left, right);
-
     /// <summary>
     /// Returns the natural logarithm of a positive number, in fixed point with <paramref name="places"/> decimal
     /// places.
     /// </summary>
+    [ChargedByCaller("The places, with ChargeSeries.")]
     private static BigInteger LnFixed(DecimalObject number, int places)
     {
         int more = places + 10;
@@ -238,6 +247,7 @@ internal static class DecimalFunctions
     }
 
     /// <summary>Uses the atanh series: <c>2 * (t + t^3/3 + …)</c> with <c>t = (x - 1) / (x + 1)</c>.</summary>
+    [ChargedByCaller("The places, with ChargeSeries.")]
     private static BigInteger LogarithmNearOne(BigInteger number, BigInteger one)
     {
         BigInteger part = (number - one) * one / (number + one);

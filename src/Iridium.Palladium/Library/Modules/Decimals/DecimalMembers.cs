@@ -12,14 +12,6 @@ internal static class DecimalMembers
 
     private delegate DecimalObject Function(Meter meter, DecimalContext context, DecimalObject number);
 
-    private static readonly Operation Add = (_, context, left, right) => DecimalArithmetic.Add(context, left, right);
-    private static readonly Operation Subtract = (_, context, left, right) =>
-        DecimalArithmetic.Subtract(context, left, right);
-    private static readonly Operation FloorDivide = (meter, context, left, right) =>
-        DecimalArithmetic.IntegerDivide(meter, context, left, right, wantsRest: false).Quotient;
-    private static readonly Operation Remainder = (meter, context, left, right) =>
-        DecimalArithmetic.IntegerDivide(meter, context, left, right, wantsQuotient: false).Remainder;
-
     public static MemberTable Table { get; } = Make();
 
     private static MemberTable Make()
@@ -28,21 +20,21 @@ internal static class DecimalMembers
         {
             { "__new__", "cls, value='0', context=None", New },
             { "__repr__", "self, /", (ref NativeCall call) =>
-                call.NewString($"Decimal('{DecimalText.Of(call.Meter, Self(ref call))}')") },
-            { "__str__", "self, /", (ref NativeCall call) => call.NewString(DecimalText.Of(call.Meter, Self(ref call))) },
+                call.Meter.Interpolate($"Decimal('{DecimalText.Of(call.Meter, ChargedSelf(ref call))}')") },
+            { "__str__", "self, /", (ref NativeCall call) => call.NewString(DecimalText.Of(call.Meter, ChargedSelf(ref call))) },
             { "__format__", "self, format_spec, /", (ref NativeCall call) =>
-                DecimalText.Format(call.Meter, Context(ref call), Self(ref call), call.String(1)) },
+                DecimalText.Format(call.Meter, Context(ref call), ChargedSelf(ref call), call.String(1)) },
             { "to_eng_string", "self, context=None", (ref NativeCall call) =>
-                call.NewString(DecimalText.Of(call.Meter, Self(ref call), true)) },
-            { "__bool__", "self, /", (ref NativeCall call) => !Self(ref call).IsZero },
-            { "__int__", "self, /", (ref NativeCall call) => ToInteger(Expanded(ref call), DecimalRounding.Down) },
-            { "__trunc__", "self, /", (ref NativeCall call) => ToInteger(Expanded(ref call), DecimalRounding.Down) },
-            { "__floor__", "self, /", (ref NativeCall call) => ToInteger(Expanded(ref call), DecimalRounding.Floor) },
-            { "__ceil__", "self, /", (ref NativeCall call) => ToInteger(Expanded(ref call), DecimalRounding.Ceiling) },
+                call.NewString(DecimalText.Of(call.Meter, ChargedSelf(ref call), true)) },
+            { "__bool__", "self, /", (ref NativeCall call) => !ChargedSelf(ref call).IsZero },
+            { "__int__", "self, /", (ref NativeCall call) => ToInteger(ChargedExpansion(ref call), DecimalRounding.Down) },
+            { "__trunc__", "self, /", (ref NativeCall call) => ToInteger(ChargedExpansion(ref call), DecimalRounding.Down) },
+            { "__floor__", "self, /", (ref NativeCall call) => ToInteger(ChargedExpansion(ref call), DecimalRounding.Floor) },
+            { "__ceil__", "self, /", (ref NativeCall call) => ToInteger(ChargedExpansion(ref call), DecimalRounding.Ceiling) },
             { "__round__", "self, n=None, /", Round },
-            { "__float__", "self, /", (ref NativeCall call) => ToFloat(call.Meter, Self(ref call)) },
+            { "__float__", "self, /", (ref NativeCall call) => ToFloat(call.Meter, ChargedSelf(ref call)) },
             { "__complex__", "self, /", (ref NativeCall call) =>
-                new ComplexObject(ToFloat(call.Meter, Self(ref call))) },
+                new ComplexObject(ToFloat(call.Meter, ChargedSelf(ref call))) },
             { "__neg__", "self, /", Of((_, context, number) => Signed(context, number, !number.IsNegative)) },
             { "__pos__", "self, /",
                 Of((_, context, number) => Signed(context, number, number.IsNegative)) },
@@ -63,9 +55,9 @@ internal static class DecimalMembers
             { "logb", "self, context=None", Of(Magnitude) },
             { "next_plus", "self, context=None", Of((_, context, number) => Next(context, number, false)) },
             { "next_minus", "self, context=None", Of((_, context, number) => Next(context, number, true)) },
-            { "as_tuple", "self, /", (ref NativeCall call) => DecimalTuple.Of(call.Meter, Self(ref call)) },
+            { "as_tuple", "self, /", (ref NativeCall call) => DecimalTuple.Of(call.Meter, ChargedSelf(ref call)) },
             { "as_integer_ratio", "self, /", Ratio },
-            { "adjusted", "self, /", (ref NativeCall call) => Self(ref call).IsFinite ? Self(ref call).Adjusted : 0 },
+            { "adjusted", "self, /", (ref NativeCall call) => ChargedSelf(ref call).IsFinite ? ChargedSelf(ref call).Adjusted : 0 },
             { "compare", "self, other, context=None", Between((_, context, left, right) =>
                 DecimalArithmetic.FindSpecial(context, left, right)
                 ?? new DecimalObject(
@@ -77,38 +69,40 @@ internal static class DecimalMembers
             { "remainder_near", "self, other, context=None", Between(RemainderNear) },
             { "scaleb", "self, other, context=None", Between(Scale) },
             { "same_quantum", "self, other, context=None", (ref NativeCall call) =>
-                Other(ref call, 1) is { } other && (Self(ref call).IsFinite && other.IsFinite
-                    ? other.Exponent == Self(ref call).Exponent : other.Kind == Self(ref call).Kind) },
+                Other(ref call, 1) is { } other && (ChargedSelf(ref call).IsFinite && other.IsFinite
+                    ? other.Exponent == ChargedSelf(ref call).Exponent : other.Kind == ChargedSelf(ref call).Kind) },
             { "fma", "self, other, third, context=None", (ref NativeCall call) => Charged(ref call, MultiplyAndAdd(ref call)) },
-            { "copy_abs", "self, /", (ref NativeCall call) => Self(ref call).WithSign(false) },
-            { "copy_negate", "self, /", (ref NativeCall call) => Self(ref call).WithSign(!Self(ref call).IsNegative) },
+            { "copy_abs", "self, /", (ref NativeCall call) => ChargedSelf(ref call).WithSign(false) },
+            { "copy_negate", "self, /", (ref NativeCall call) => ChargedSelf(ref call).WithSign(!ChargedSelf(ref call).IsNegative) },
             { "copy_sign", "self, other, context=None",
                 Between((_, _, left, right) => left.WithSign(right.IsNegative)) },
             { "conjugate", "self, /", (ref NativeCall call) => call[0] },
             { "canonical", "self, /", (ref NativeCall call) => call[0] },
             { "real", (ref NativeCall call) => call[0] },
             { "imag", (ref NativeCall _) => new DecimalObject(false, 0, 0) },
-            { "is_nan", "self, /", (ref NativeCall call) => Self(ref call).IsNan },
-            { "is_qnan", "self, /", (ref NativeCall call) => Self(ref call).Kind == DecimalKind.Nan },
-            { "is_snan", "self, /", (ref NativeCall call) => Self(ref call).Kind == DecimalKind.SignalingNan },
-            { "is_infinite", "self, /", (ref NativeCall call) => Self(ref call).Kind == DecimalKind.Infinite },
-            { "is_finite", "self, /", (ref NativeCall call) => Self(ref call).IsFinite },
-            { "is_zero", "self, /", (ref NativeCall call) => Self(ref call).IsZero },
-            { "is_signed", "self, /", (ref NativeCall call) => Self(ref call).IsNegative },
+            { "is_nan", "self, /", (ref NativeCall call) => ChargedSelf(ref call).IsNan },
+            { "is_qnan", "self, /", (ref NativeCall call) => ChargedSelf(ref call).Kind == DecimalKind.Nan },
+            { "is_snan", "self, /", (ref NativeCall call) => ChargedSelf(ref call).Kind == DecimalKind.SignalingNan },
+            { "is_infinite", "self, /", (ref NativeCall call) => ChargedSelf(ref call).Kind == DecimalKind.Infinite },
+            { "is_finite", "self, /", (ref NativeCall call) => ChargedSelf(ref call).IsFinite },
+            { "is_zero", "self, /", (ref NativeCall call) => ChargedSelf(ref call).IsZero },
+            { "is_signed", "self, /", (ref NativeCall call) => ChargedSelf(ref call).IsNegative },
             { "is_normal", "self, context=None", (ref NativeCall call) =>
-                Self(ref call) is { IsFinite: true, IsZero: false } number
+                ChargedSelf(ref call) is { IsFinite: true, IsZero: false } number
                 && number.Adjusted >= Context(ref call).Emin },
             { "number_class", "self, context=None", (ref NativeCall call) =>
-                ClassOf(Context(ref call), Self(ref call)) },
+                ClassOf(Context(ref call), ChargedSelf(ref call)) },
             { "__copy__", "self, /", (ref NativeCall call) => call[0] },
             { "__deepcopy__", "self, memo, /", (ref NativeCall call) => call[0] },
         };
-        AddOperator(table, "add", Add);
-        AddOperator(table, "sub", Subtract);
+        AddOperator(table, "add", (_, context, left, right) => DecimalArithmetic.Add(context, left, right));
+        AddOperator(table, "sub", (_, context, left, right) => DecimalArithmetic.Subtract(context, left, right));
         AddOperator(table, "mul", DecimalArithmetic.Multiply);
         AddOperator(table, "truediv", DecimalArithmetic.Divide);
-        AddOperator(table, "floordiv", FloorDivide);
-        AddOperator(table, "mod", Remainder);
+        AddOperator(table, "floordiv", (meter, context, left, right) =>
+            DecimalArithmetic.IntegerDivide(meter, context, left, right, wantsRest: false).Quotient);
+        AddOperator(table, "mod", (meter, context, left, right) =>
+            DecimalArithmetic.IntegerDivide(meter, context, left, right, wantsQuotient: false).Remainder);
         table.AddClassMethod("from_float", "cls, f, /", (ref NativeCall call) => DecimalObject.Of(call[1]) is { } number
             ? call[0].Ref == number.Class ? Charged(ref call, number) : call.Call(call[0], Charged(ref call, number))
             : throw ProgramErrors.Type("argument must be int or float"));
@@ -119,18 +113,18 @@ internal static class DecimalMembers
     public static DecimalContext Context(ref NativeCall call) =>
         (DecimalContext)(call.Meter.ArithmeticContext ??= DecimalModule.NewContext(call.Machine));
 
-    private static DecimalObject Self(ref NativeCall call) => call.Object<DecimalObject>(0).Charge(call.Meter);
+    private static DecimalObject ChargedSelf(ref NativeCall call) => call.Object<DecimalObject>(0).Charge(call.Meter);
 
-    private static void AddOperator(MemberTable table, string name, Operation operation)
+    private static void AddOperator(MemberTable table, [Bounded("A literal.")] string name, Operation operation)
     {
         table.Add($"__{name}__", "self, other, /", (ref NativeCall call) => Operand(call.Meter, call[1]) is { } other
-            ? Charged(ref call, operation(call.Meter, Context(ref call), Self(ref call), other))
+            ? Charged(ref call, operation(call.Meter, Context(ref call), ChargedSelf(ref call), other))
                 : SingletonObject.NotImplemented);
         table.Add($"__r{name}__", "self, other, /", Reflected(operation));
     }
 
     private static Native Reflected(Operation operation) => (ref NativeCall call) => Operand(call.Meter, call[1]) is { } other
-        ? Charged(ref call, operation(call.Meter, Context(ref call), other, Self(ref call)))
+        ? Charged(ref call, operation(call.Meter, Context(ref call), other, ChargedSelf(ref call)))
             : SingletonObject.NotImplemented;
 
     /// <summary>Charges for a new number, and for the object that holds its digits.</summary>
@@ -141,6 +135,13 @@ internal static class DecimalMembers
         return result.Charge(call.Meter);
     }
 
+    /// <summary>Charges for the memory of a new coefficient, which the charge for a native function's result does not cover.</summary>
+    private static DecimalObject WithDigitsTaken(Meter meter, DecimalObject result)
+    {
+        meter.TakeWithoutFuel(result.DigitsBytes);
+        return result;
+    }
+
     /// <summary>Converts an operand. A decimal or an integer is allowed, but not a float.</summary>
     private static DecimalObject? Operand(Meter meter, Value value) =>
         PlainData.Unwrap(value).IsFloat ? null : DecimalObject.Of(value)?.Charge(meter);
@@ -149,10 +150,10 @@ internal static class DecimalMembers
         ?? throw ProgramErrors.Type($"conversion from {Classes.Of(call[index]).FullName} to Decimal is not supported");
 
     private static Native Of(Function function) => (ref NativeCall call) =>
-        Charged(ref call, function(call.Meter, ContextArgument(ref call, call.Count - 1), Self(ref call)));
+        Charged(ref call, function(call.Meter, ContextArgument(ref call, call.Count - 1), ChargedSelf(ref call)));
 
     private static Native Between(Operation operation) => (ref NativeCall call) =>
-        Charged(ref call, operation(call.Meter, ContextArgument(ref call, 2), Self(ref call), Other(ref call, 1)));
+        Charged(ref call, operation(call.Meter, ContextArgument(ref call, 2), ChargedSelf(ref call), Other(ref call, 1)));
 
     /// <summary>Returns the context argument, or the current context.</summary>
     private static DecimalContext ContextArgument(ref NativeCall call, int index) =>
@@ -189,15 +190,16 @@ internal static class DecimalMembers
     }
 
     /// <summary>Charges for an operation that expands the exponent into zeros.</summary>
-    private static DecimalObject Expanded(ref NativeCall call)
+    private static DecimalObject ChargedExpansion(ref NativeCall call)
     {
-        PowersOfTen.Charge(call.Meter, Math.Abs(Self(ref call).Exponent));
-        call.Meter.TakeInteger(Self(ref call).Digits);
+        PowersOfTen.Charge(call.Meter, Math.Abs(ChargedSelf(ref call).Exponent));
+        call.Meter.TakeInteger(ChargedSelf(ref call).Digits);
         // A decimal digit takes less than half a byte.
-        call.Meter.Take(Math.Abs(Self(ref call).Exponent) / 128 * 64);
-        return Self(ref call);
+        call.Meter.Take(Math.Abs(ChargedSelf(ref call).Exponent) / 128 * 64);
+        return ChargedSelf(ref call);
     }
 
+    [ChargedByCaller("The operand, and the zeros that its exponent stands for.")]
     public static Value ToInteger(DecimalObject number, DecimalRounding rounding)
     {
         if (number.IsNan) throw ProgramErrors.Value("cannot convert NaN to integer");
@@ -206,6 +208,7 @@ internal static class DecimalMembers
         return Value.Of(number.IsNegative ? -digits : digits);
     }
 
+    [ChargedByCaller("The operand, with DecimalObject.Charge.")]
     private static double ToFloat(Meter meter, DecimalObject number)
     {
         if (SmallDecimals.HasExactDigits(number)) return SmallDecimals.ToFloat(number);
@@ -221,16 +224,19 @@ internal static class DecimalMembers
         PositiveInfinitySymbol = "∞", NegativeInfinitySymbol = "-∞",
     };
 
+    [ChargedByCaller("The operand, with DecimalObject.Charge.")]
     private static DecimalObject Signed(DecimalContext context, DecimalObject number, bool isNegative) =>
         DecimalArithmetic.FindSpecial(context, number)
         ?? context.Finish(number.WithSign(isNegative && (!number.IsZero || context.Rounding == DecimalRounding.Floor)));
 
+    [ChargedByCaller("The operand, with DecimalObject.Charge.")]
     private static DecimalObject Magnitude(Meter meter, DecimalContext context, DecimalObject number)
     {
         if (number.IsZero) return DecimalArithmetic.Divide(meter, context, new DecimalObject(true, 1, 0), number.WithSign(false));
         return number.IsFinite ? new DecimalObject(number.Adjusted < 0, Math.Abs(number.Adjusted), 0) : number.WithSign(false);
     }
 
+    [ChargedByCaller("The operands, with DecimalObject.Charge.")]
     private static DecimalObject Scale(Meter meter, DecimalContext context, DecimalObject number, DecimalObject power)
     {
         if (DecimalArithmetic.FindSpecial(context, number, power) is { } special) return special;
@@ -242,17 +248,17 @@ internal static class DecimalMembers
 
     private static Value Round(ref NativeCall call)
     {
-        DecimalObject number = Self(ref call);
-        if (call[1].IsNone) return ToInteger(Expanded(ref call), DecimalRounding.HalfEven);
+        DecimalObject number = ChargedSelf(ref call);
+        if (call[1].IsNone) return ToInteger(ChargedExpansion(ref call), DecimalRounding.HalfEven);
         long places = call.Integer(1);
-        return DecimalArithmetic.Quantize(
-            Context(ref call), number, new DecimalObject(false, 1, -places), Context(ref call).Rounding).Charge(call.Meter);
+        return WithDigitsTaken(call.Meter, DecimalArithmetic.Quantize(
+            Context(ref call), number, new DecimalObject(false, 1, -places), Context(ref call).Rounding).Charge(call.Meter));
     }
 
     private static DecimalRounding ReadRounding(ref NativeCall call, int index, DecimalContext context)
     {
         if (call[index].IsNone) return context.Rounding;
-        int rounding = Array.IndexOf(DecimalContext.RoundingNames, call[index].String);
+        int rounding = DecimalContext.FindRounding(call[index].String);
         return rounding >= 0 ? (DecimalRounding)rounding : throw ProgramErrors.Type(
             "valid values for rounding are:\n  [ROUND_CEILING, ROUND_FLOOR, ROUND_UP, ROUND_DOWN,\n" +
             "   ROUND_HALF_UP, ROUND_HALF_DOWN, ROUND_HALF_EVEN,\n   ROUND_05UP]");
@@ -263,18 +269,19 @@ internal static class DecimalMembers
         DecimalContext context = ContextArgument(ref call, 3);
         DecimalObject pattern = Other(ref call, 1);
         return Charged(
-            ref call, DecimalArithmetic.Quantize(context, Self(ref call), pattern, ReadRounding(ref call, 2, context)));
+            ref call, DecimalArithmetic.Quantize(context, ChargedSelf(ref call), pattern, ReadRounding(ref call, 2, context)));
     }
 
     private static Value ToIntegral(ref NativeCall call)
     {
-        DecimalObject number = Self(ref call);
+        DecimalObject number = ChargedSelf(ref call);
         if (!number.IsFinite || number.Exponent >= 0) return number;
         DecimalContext context = ContextArgument(ref call, 2);
-        DecimalObject whole = DecimalArithmetic.Rescale(number, 0, ReadRounding(ref call, 1, context));
+        DecimalObject whole = WithDigitsTaken(call.Meter, DecimalArithmetic.Rescale(number, 0, ReadRounding(ref call, 1, context)));
         return call.Function!.Name == "to_integral_exact" ? DecimalArithmetic.Signaled(context, number, whole) : whole;
     }
 
+    [ChargedByCaller("The operand, with DecimalObject.Charge.")]
     private static DecimalObject Normalize(Meter meter, DecimalContext context, DecimalObject number)
     {
         number = context.Finish(number);
@@ -287,22 +294,22 @@ internal static class DecimalMembers
     private static Value DivMod(ref NativeCall call, bool isReflected)
     {
         if (Operand(call.Meter, call[1]) is not { } other) return SingletonObject.NotImplemented;
-        DecimalObject self = Self(ref call);
+        DecimalObject self = ChargedSelf(ref call);
         (DecimalObject quotient, DecimalObject rest) = DecimalArithmetic.IntegerDivide(
             call.Meter, Context(ref call), isReflected ? other : self, isReflected ? self : other);
-        return new TupleObject(quotient, rest);
+        return new TupleObject(WithDigitsTaken(call.Meter, quotient), WithDigitsTaken(call.Meter, rest));
     }
 
     private static Value PowerModulo(ref NativeCall call)
     {
         if (Operand(call.Meter, call[1]) is not { } exponent) return SingletonObject.NotImplemented;
         if (call[2].IsNone)
-            return Charged(ref call, DecimalFunctions.Power(call.Meter, Context(ref call), Self(ref call), exponent));
+            return Charged(ref call, DecimalFunctions.Power(call.Meter, Context(ref call), ChargedSelf(ref call), exponent));
         if (Operand(call.Meter, call[2]) is not { } modulus) return SingletonObject.NotImplemented;
         if (exponent.IsNegative || modulus.IsZero || modulus.Adjusted >= Context(ref call).Precision)
             return Context(ref call).Invalid();
         PowersOfTen.Charge(call.Meter, Math.Abs(exponent.Exponent) + Math.Abs(modulus.Exponent));
-        BigInteger value = PlainData.Integer(ToInteger(Expanded(ref call), DecimalRounding.Down));
+        BigInteger value = PlainData.Integer(ToInteger(ChargedExpansion(ref call), DecimalRounding.Down));
         bool isNegative = value.Sign < 0 && !PlainData.Integer(ToInteger(exponent, DecimalRounding.Down)).IsEven;
         BigInteger result = IntegerArithmetic.Power(
             call.Meter,
@@ -312,20 +319,27 @@ internal static class DecimalMembers
         return new DecimalObject(isNegative && !result.IsZero, result, 0);
     }
 
+    [ChargedByCaller("The operand, with DecimalObject.Charge.")]
     private static DecimalObject Next(DecimalContext context, DecimalObject number, bool isDown)
     {
         if (!number.IsFinite) return number.IsNan || number.IsNegative == isDown ? number : context.Largest(number.IsNegative);
         DecimalRounding rounding = context.Rounding;
         context.Rounding = isDown ? DecimalRounding.Floor : DecimalRounding.Ceiling;
         var tiny = new DecimalObject(isDown, 1, context.Emin - context.Precision);
-        DecimalObject result = DecimalArithmetic.Add(context, number, tiny);
-        context.Rounding = rounding;
-        return result;
+        try
+        {
+            return DecimalArithmetic.Add(context, number, tiny);
+        }
+        finally
+        {
+            context.Rounding = rounding;
+        }
     }
 
+    [Prepaid("The price of a greatest common divisor also covers the divisions by it.")]
     private static Value Ratio(ref NativeCall call)
     {
-        DecimalObject number = Expanded(ref call);
+        DecimalObject number = ChargedExpansion(ref call);
         if (!number.IsFinite)
         {
             return number.IsNan ? call.Raise(ErrorKind.ValueError, "cannot convert NaN to integer ratio")
@@ -338,6 +352,7 @@ internal static class DecimalMembers
         return new TupleObject(Value.Of(number.IsNegative ? -above : above), Value.Of(below / divisor));
     }
 
+    [ChargedByCaller("The operands, with DecimalObject.Charge.")]
     private static DecimalObject Choose(DecimalContext context, DecimalObject left, DecimalObject right, int sign)
     {
         if (left.IsNan || right.IsNan) return context.Finish(left.IsNan ? right : left);
@@ -345,6 +360,7 @@ internal static class DecimalMembers
         return context.Finish(order > 0 || order == 0 && left.Exponent * sign >= right.Exponent * sign ? left : right);
     }
 
+    [ChargedByCaller("The operands, with DecimalObject.Charge.")]
     private static DecimalObject RemainderNear(Meter meter, DecimalContext context, DecimalObject left, DecimalObject right)
     {
         DecimalObject rest = DecimalArithmetic.IntegerDivide(meter, context, left, right, wantsQuotient: false).Remainder;
@@ -358,7 +374,7 @@ internal static class DecimalMembers
 
     private static DecimalObject MultiplyAndAdd(ref NativeCall call)
     {
-        DecimalObject self = Self(ref call);
+        DecimalObject self = ChargedSelf(ref call);
         DecimalObject other = Other(ref call, 1);
         if (!self.IsFinite || !other.IsFinite)
         {
@@ -372,6 +388,7 @@ internal static class DecimalMembers
         return DecimalArithmetic.Add(ContextArgument(ref call, 3), product, Other(ref call, 2));
     }
 
+    [ChargedByCaller("The operand, with DecimalObject.Charge.")]
     private static string ClassOf(DecimalContext context, DecimalObject number)
     {
         if (number.IsNan) return number.Kind == DecimalKind.Nan ? "NaN" : "sNaN";

@@ -11,6 +11,7 @@ internal static class DecimalModule
     public static DecimalContext NewContext(ValueMachine machine) =>
         (machine.Singletons?.Get("DefaultContext").Ref as DecimalContext)?.Copy(machine.Meter) ?? new DecimalContext(machine.Meter);
 
+    [Bounded("It builds a static table.")]
     private static NativeModule Make()
     {
         var members = new MemberTable
@@ -47,6 +48,7 @@ internal static class DecimalModule
         };
     }
 
+    [Bounded("There are nine signals.")]
     private static DecimalContext NineDigits(Meter meter, DecimalRounding rounding, params string[] traps)
     {
         var context = new DecimalContext(meter) { Precision = 9, Rounding = rounding };

@@ -78,8 +78,10 @@ internal sealed class DecimalObject : LibraryObject
     public bool IsZero => SmallDigits == 0;
 
     /// <summary>The exponent of the most significant digit.</summary>
+    [ChargedByCaller("The number, with Charge.")]
     public long Adjusted => _exponent + DigitCount - 1;
 
+    [ChargedByCaller("The number, with Charge.")]
     public int DigitCount => SmallDigits >= 0 ? SmallDecimals.CountDigits(SmallDigits)
         : WideDecimals.TryGet(this, out UInt128 wide) ? WideDecimals.CountDigits(wide) : PowersOfTen.CountDigits(Digits);
 
@@ -117,6 +119,7 @@ internal sealed class DecimalObject : LibraryObject
         return new DecimalObject(integer.Sign < 0, BigInteger.Abs(integer), 0);
     }
 
+    [Bounded("A float has at most 767 significant digits.")]
     public static DecimalObject Of(double number)
     {
         bool isNegative = double.IsNegative(number);
@@ -134,6 +137,7 @@ internal sealed class DecimalObject : LibraryObject
     }
 
     /// <summary>Returns -1, 0 or 1, or 2 if either value is NaN.</summary>
+    [ChargedByCaller("The operands, with Charge.")]
     public static int Compare(DecimalObject left, DecimalObject right)
     {
         if (SmallDecimals.TryAlign(left, right, out long first, out long second)) return first.CompareTo(second);
@@ -150,6 +154,7 @@ internal sealed class DecimalObject : LibraryObject
             .CompareTo(right.Digits * PowersOfTen.Of(right.Exponent - least));
     }
 
+    [Prepaid("Charge covers one pass over the digits, and the other operands are single words.")]
     public override bool TryHash(Meter meter, int seed, out long hash)
     {
         // The same as that of an equal int or float.

@@ -27,6 +27,7 @@ internal static class DecimalSignals
     public static ProgramError Error(string signal, string condition) => new(new ExceptionObject(
         Types[signal], new ListObject(Meter.Unlimited(), [Types[condition]])));
 
+    [Bounded("It builds a static table.")]
     private static Dictionary<string, ClassObject> Make()
     {
         var classes = new Dictionary<string, ClassObject> { ["DecimalException"] = Base };
@@ -49,6 +50,7 @@ internal static class DecimalSignals
     }
 
     /// <param name="second">An additional base, whose own bases the type already has.</param>
+    [Bounded("It builds a static table.")]
     private static void AddBase(ClassObject type, ClassObject second)
     {
         int shared = Array.IndexOf(type.Mro, second.Bases[0]);

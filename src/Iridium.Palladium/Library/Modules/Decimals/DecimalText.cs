@@ -13,12 +13,8 @@ internal static class DecimalText
     {
         meter.Work(1 + text.Length);
         if (SmallDecimals.Parse(text, out bool hasMinus, out int places) is >= 0 and var small) return DecimalObject.Small(hasMinus, small, -places);
-        meter.TakeScratch(4L * text.Length);
         ReadOnlySpan<char> rest = text.AsSpan().Trim();
-        if (rest.Contains('_')) rest = rest.ToString().Replace("_", "");
-        if (!System.Text.Ascii.IsValid(rest))
-            rest = string.Concat(rest.ToString()
-                .Select(unit => char.IsDigit(unit) ? (char)('0' + char.GetNumericValue(unit)) : unit));
+        if (rest.Contains('_') || !System.Text.Ascii.IsValid(rest)) rest = Normalize(meter, rest);
         bool isNegative = rest.StartsWith('-');
         if (isNegative || rest.StartsWith('+')) rest = rest[1..];
         if (rest.Equals("inf", StringComparison.OrdinalIgnoreCase)
@@ -35,6 +31,17 @@ internal static class DecimalText
         return ParseNumber(meter, rest, isNegative);
     }
 
+    /// <summary>Drops underscores, and replaces the digits of other scripts.</summary>
+    private static ReadOnlySpan<char> Normalize(Meter meter, ReadOnlySpan<char> text)
+    {
+        char[] plain = meter.Scratch<char>(text.Length);
+        int length = 0;
+        foreach (char unit in text)
+            if (unit != '_') plain[length++] = char.IsDigit(unit) ? (char)('0' + char.GetNumericValue(unit)) : unit;
+        return plain.AsSpan(0, length);
+    }
+
+    [ChargedByCaller("The length of the text.")]
     private static DecimalObject? ParseNumber(Meter meter, ReadOnlySpan<char> text, bool isNegative)
     {
         long exponent = 0;
@@ -66,12 +73,13 @@ internal static class DecimalText
     /// <param name="meter">The meter to charge for long numbers.</param>
     /// <param name="number">The number.</param>
     /// <param name="isEngineering">Whether the exponent must be a multiple of three.</param>
+    [Prepaid("It makes a few copies of the digits, which cost far more to convert.")]
     public static string Of(Meter meter, DecimalObject number, bool isEngineering = false)
     {
         if (number is { SmallDigits: >= 0, Exponent: <= 0 and >= -6 }) return FormatSmall(meter, number, new FormatSpecification());
         string sign = number.IsNegative ? "-" : "";
-        if (!number.IsFinite) return sign + Name(meter, number);
-        string digits = Digits(meter, number);
+        if (!number.IsFinite) return meter.Interpolate($"{sign}{Name(meter, number)}");
+        string digits = ChargedDigits(meter, number);
         long left = number.Exponent + digits.Length;
         long point = number.Exponent <= 0 && left > -6 ? left
             : !isEngineering ? 1
@@ -90,6 +98,7 @@ internal static class DecimalText
     }
 
     /// <summary>Implements <c>format</c>.</summary>
+    [Prepaid("It makes a few copies of the digits and zeros, which cost far more to convert.")]
     public static Value Format(Meter meter, DecimalContext context, DecimalObject number, string format)
     {
         if (format.Length == 0) return Of(meter, number);
@@ -120,7 +129,7 @@ internal static class DecimalText
                 ? precision + 1
                 : Math.Max(precision, 1), context.Rounding, type is 'e' or 'E');
         if (number.IsZero && number.Exponent > 0 && isFixed) number = new DecimalObject(number.IsNegative, 0, 0);
-        string digits = Digits(meter, number);
+        string digits = ChargedDigits(meter, number);
         long left = number.Exponent + digits.Length;
         long point = isFixed ? left
             : type is 'e' or 'E' ? number.IsZero && precision >= 0 ? 1 - precision : 1
@@ -156,6 +165,7 @@ internal static class DecimalText
     }
 
     /// <summary>Rounds to a number of digits, optionally padding with zeros.</summary>
+    [ChargedByCaller("The operand and the count.")]
     private static DecimalObject Shorten(DecimalObject number, int count, DecimalRounding rounding, bool fills)
     {
         if (number.IsZero) return number;
@@ -166,12 +176,14 @@ internal static class DecimalText
             : new DecimalObject(result.IsNegative, result.Digits / 10, result.Exponent + 1);
     }
 
-    private static string Digits(Meter meter, DecimalObject number) =>
+    private static string ChargedDigits(Meter meter, DecimalObject number) =>
         number.SmallDigits >= 0 ? number.SmallDigits.ToString(CultureInfo.InvariantCulture) : IntegerArithmetic.ToDecimal(meter, number.Digits);
 
-    private static string Zeros(Meter meter, long count) => meter.NewString(count, '0', static (text, zero) => text.Fill(zero));
+    private static string Zeros(Meter meter, long count) =>
+        meter.NewString(count, '0', [ChargedByCaller("The length.")] static (text, zero) => text.Fill(zero));
 
     /// <summary>Inserts the decimal point, padding with zeros as needed.</summary>
+    [ChargedByCaller("The length of the digits.")]
     private static string InsertPoint(Meter meter, string digits, long point, out string fraction)
     {
         fraction = "";
@@ -183,6 +195,5 @@ internal static class DecimalText
     private static long Remainder(long number) => (number % 3 + 3) % 3;
 
     private static string Name(Meter meter, DecimalObject number) => number.Kind == DecimalKind.Infinite ? "Infinity"
-        : (number.Kind == DecimalKind.Nan ? "NaN" : "sNaN")
-            + (number.Digits.IsZero ? "" : Digits(meter, number));
+        : meter.Interpolate($"{(number.Kind == DecimalKind.Nan ? "NaN" : "sNaN")}{(number.Digits.IsZero ? "" : ChargedDigits(meter, number))}");
 }

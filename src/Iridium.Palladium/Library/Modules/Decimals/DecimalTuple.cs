@@ -1,4 +1,5 @@
 using System.Numerics;
+using Iridium.Palladium.Library.Modules.Dates;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Decimals;
@@ -10,9 +11,9 @@ internal static class DecimalTuple
 
     public static MemberTable Table { get; } = new()
     {
-        { "sign", (ref NativeCall call) => call.Object<TupleObject>(0)[0] },
-        { "digits", (ref NativeCall call) => call.Object<TupleObject>(0)[1] },
-        { "exponent", (ref NativeCall call) => call.Object<TupleObject>(0)[2] },
+        { "sign", (ref NativeCall call) => FieldTuple.Field(ref call, Type, 0) },
+        { "digits", (ref NativeCall call) => FieldTuple.Field(ref call, Type, 1) },
+        { "exponent", (ref NativeCall call) => FieldTuple.Field(ref call, Type, 2) },
         { "__new__", "cls, sign, digits, exponent", (ref NativeCall call) =>
             new TupleObject([call[1], call[2], call[3]], Type) },
         { "__repr__", "self, /", Describe },
@@ -71,9 +72,11 @@ internal static class DecimalTuple
         ReadOnlySpan<Value> digits = tuple[1].Ref is TupleObject places ? places.Items : [];
         call.Work(4L * digits.Length);
         var text = new Formatting.TextBuffer(call.Meter);
-        text.Append($"DecimalTuple(sign={tuple[0]}, digits=(");
-        for (int index = 0; index < digits.Length; index++) text.Append($"{(index > 0 ? ", " : "")}{digits[index]}");
-        text.Append($"{(digits.Length == 1 ? "," : "")}), exponent={tuple[2]})");
+        FieldTuple.AppendItem(ref text, "DecimalTuple(sign=", tuple[0]);
+        text.Append(", digits=(");
+        for (int index = 0; index < digits.Length; index++) FieldTuple.AppendItem(ref text, index > 0 ? ", " : "", digits[index]);
+        FieldTuple.AppendItem(ref text, digits.Length == 1 ? ",), exponent=" : "), exponent=", tuple[2]);
+        text.Append(')');
         return text.Finish();
     }
 }

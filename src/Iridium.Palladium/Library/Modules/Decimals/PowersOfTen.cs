@@ -11,6 +11,7 @@ internal static class PowersOfTen
 
     private static readonly BigInteger[] Known = MakeKnown();
 
+    [ChargedByCaller("That many digits, unless a charged operand has as many.")]
     public static BigInteger Of(long power)
     {
         if (power < Known.Length) return Known[power];
@@ -37,6 +38,7 @@ internal static class PowersOfTen
     }
 
     /// <summary>At least 1, also for zero.</summary>
+    [ChargedByCaller("The digits.")]
     public static int CountDigits(BigInteger number)
     {
         if (number.IsZero) return 1;
@@ -47,6 +49,7 @@ internal static class PowersOfTen
         return count;
     }
 
+    [Bounded("It builds a static table.")]
     private static BigInteger[] MakeKnown()
     {
         var known = new BigInteger[400];

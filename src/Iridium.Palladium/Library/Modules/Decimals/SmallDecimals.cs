@@ -1,4 +1,5 @@
 using System.Numerics;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Decimals;
 
@@ -76,6 +77,7 @@ internal static class SmallDecimals
 
     /// <summary>Parses ASCII digits with an optional minus sign and decimal point.</summary>
     /// <returns>The coefficient, or -1 for any other text.</returns>
+    [Bounded("It rejects more than 18 characters.")]
     public static long Parse(ReadOnlySpan<char> text, out bool isNegative, out int places)
     {
         (isNegative, places) = (text.StartsWith('-'), 0);

@@ -1,4 +1,5 @@
 using System.Numerics;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Decimals;
 
@@ -48,6 +49,7 @@ internal static class WideDecimals
             ? Finish(context, left.IsNegative != right.IsNegative, first * second, left.Exponent + right.Exponent) : null;
 
     /// <summary>Long division by a short divisor.</summary>
+    [Bounded("A step yields 18 of at most 55 digits.")]
     public static DecimalObject? Divide(DecimalContext context, DecimalObject left, DecimalObject right)
     {
         const int digitsPerStep = 18;
@@ -92,6 +94,7 @@ internal static class WideDecimals
         return !isExact && DecimalContext.RoundsUp(rounding, rest.CompareTo(Powers[dropped] >> 1), LastDigit(kept), isNegative) ? kept + 1 : kept;
     }
 
+    [Bounded("Five steps.")]
     private static (UInt128 Digits, int Places) Strip(UInt128 digits, int places)
     {
         for (int step = 16; step > 0; step /= 2)

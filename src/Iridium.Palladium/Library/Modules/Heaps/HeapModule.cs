@@ -63,6 +63,7 @@ internal static class HeapModule
     private static Value Heapify(ref NativeCall call)
     {
         ListObject heap = Heap(ref call, "heapify() argument");
+        call.Meter.Loop(heap.Count / 2);
         for (int top = heap.Count / 2 - 1; top >= 0; top--)
             if (!TrySiftDown(ref call, heap, top, out int place)) return call.Defer("heap_make", heap, top, place);
         return Value.None;

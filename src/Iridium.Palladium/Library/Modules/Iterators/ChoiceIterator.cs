@@ -78,7 +78,7 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
         if (count < 0) return call.Raise(ErrorKind.ValueError, "r must be non-negative");
         var made = new ChoiceIterator(choice) { _items = call.Meter.Copy(items) };
         call.Meter.Loop(items.Length);
-                bool isPossible = choice == Choice.CombinationsWithReplacement ? count == 0 || items.Length > 0 : count <= items.Length;
+        bool isPossible = choice == Choice.CombinationsWithReplacement ? count == 0 || items.Length > 0 : count <= items.Length;
         if (isPossible)
         {
             made._indexes = call.Meter.NewArray<Value>(count);
@@ -120,6 +120,7 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
         return made;
     }
 
+    [ChargedByCaller("The number of places.")]
     private bool Advance(Meter meter, Value[] places)
     {
         for (int last = places.Length - 1; last >= 0; last--)
@@ -147,16 +148,20 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
     /// <summary>
     /// Advances a position to the next item not used before it, and resets later positions to the first unused items.
     /// </summary>
+    [Prepaid("Each search passes only items that are in one of the places.")]
     private bool TryRearrange(Meter meter, Value[] places, int from)
     {
-        meter.Work(places.Length / 8 + _items!.Length / 256);
-        Span<bool> taken = _items.Length <= 256 ? stackalloc bool[_items.Length] : meter.Scratch<bool>(_items.Length);
-        for (int index = 0; index < from; index++) taken[(int)places[index].Bits] = true;
-        int next = (int)places[from].Bits + 1;
-        while (next < taken.Length && taken[next]) next++;
-        if (next == taken.Length) return false;
+        meter.Work(places.Length / 8);
+        // Of any run of items, no more are taken than there are places, so the number of items does not matter.
+        int width = places.Length, first = (int)places[from].Bits + 1;
+        Span<bool> taken = width <= 256 ? stackalloc bool[width] : meter.Scratch<bool>(width);
+        MarkTaken(taken, places.AsSpan(0, from), first);
+        int next = first + taken.IndexOf(false);
+        if (next >= _items!.Length) return false;
         places[from] = next;
-        taken[next] = true;
+        if (from == width - 1) return true;
+        taken.Clear();
+        MarkTaken(taken, places.AsSpan(0, from + 1), 0);
         next = 0;
         for (int index = from + 1; index < places.Length; index++)
         {
@@ -164,5 +169,12 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
             places[index] = next++;
         }
         return true;
+    }
+
+    [ChargedByCaller("The number of places.")]
+    private static void MarkTaken(Span<bool> taken, ReadOnlySpan<Value> places, int first)
+    {
+        foreach (Value place in places)
+            if ((ulong)(place.Bits - first) < (ulong)taken.Length) taken[(int)place.Bits - first] = true;
     }
 }

@@ -7,6 +7,7 @@ internal static class IteratorsModule
 {
     public static NativeModule Module { get; } = MakeModule();
 
+    [Bounded("It builds a static table.")]
     private static NativeModule MakeModule()
     {
         var members = new MemberTable

@@ -60,7 +60,7 @@ internal static class JsonModule
     {
         var error = new ExceptionObject(call.Object<ClassObject>(0));
         return !error.Class.IsBuiltIn ? error
-            : call.Machine.CallWith(FillingError, call.Object<DictObject>(2), [error, .. call.Object<TupleObject>(1).Items]);
+            : call.Machine.CallWith(FillingError, call.Object<DictObject>(2), call.Meter.Concat<Value>([error], call.Object<TupleObject>(1).Items));
     }
 
     private static Value FillError(ref NativeCall call)
@@ -69,7 +69,6 @@ internal static class JsonModule
         int within = (int)Math.Clamp(call.Integer(3), 0, call.Meter.CodePoints.Length(text));
         int offset = call.Meter.CodePoints.OffsetOf(text, within);
         call.Work(offset / 16);
-        if (!call.Memory(2L * call.String(1).Length)) return call.MemoryError();
         ExceptionObject made = JsonError.At(call.Meter, call.String(1), text, offset, call.Integer(3) - within).Raised;
         var self = call.Object<ExceptionObject>(0);
         self.Arguments = made.Arguments;
@@ -148,9 +147,7 @@ internal static class JsonModule
             call.Meter.CodePoints.OffsetOf(
             text, (int)Math.Clamp(call.Integer(1), 0, call.Meter.CodePoints.Length(text)));
         var reader = new JsonReader(text, start, JsonHooks.None, call.Truth(2), isWhole: false);
-        while (!reader.Step(call.Meter, out _))
-        {
-        }
+        while (!reader.Step(call.Meter, out _)) call.Work(1);
         return new TupleObject(reader.Value, call.Meter.CodePoints.IndexOf(text, reader.Position));
     }
 
@@ -172,7 +169,7 @@ internal static class JsonModule
         {
             { IsNone: true } => null,
             { Ref: string text } => text,
-            _ => call.Meter.NewString(Math.Clamp(call.Integer(6), 0, 1000), ' ', static (text, space) => text.Fill(space)),
+            _ => Spaces(call.Meter, call.Integer(6)),
         };
         var style = new JsonStyle
         {
@@ -185,6 +182,9 @@ internal static class JsonModule
         call.Meter.Take(writer.Bytes);
         return call[8].IsNone ? Write(ref call, writer) : call.Defer("json_dump_with_default", writer, call[8]);
     }
+
+    [Bounded("The count is clamped.")]
+    private static string Spaces(Meter meter, long count) => meter.NewString(Math.Clamp(count, 0, 1000), ' ', static (text, space) => text.Fill(space));
 
     private static Value DumpByClass(ref NativeCall call)
     {
@@ -203,7 +203,7 @@ internal static class JsonModule
     {
         TupleObject { Count: 2 } pair => StringOf(pair[index]),
         ListObject { Count: 2 } pair => StringOf(pair[index]),
-        string { Length: 2 } pair => pair[index..(index + 1)],
+        string { Length: 2 } pair => CodePoints.Of(pair[index]),
         _ => separators.IsNone ? null : throw ProgramErrors.Value("separators must be a pair of strings"),
     };
 

@@ -7,6 +7,7 @@ namespace Iridium.Palladium.Library.Modules.Json;
 /// <summary>Strings and numbers.</summary>
 internal sealed partial class JsonReader
 {
+    [ChargedByCaller("The distance that it advances.")]
     private string ReadString(Meter meter, bool isKey = false)
     {
         string text = _text!;
@@ -22,11 +23,19 @@ internal sealed partial class JsonReader
         ReadOnlySpan<char> found = text.AsSpan(start, length);
         // Short keys repeat often, so share one string object for each.
         if (!isKey || length is 0 or > 24) return Make(meter, found);
+        // Each hook ends a step, and a table would not last.
+        if (_hooks != 0) return KeyInPreviousObject() is { } known && found.SequenceEqual(known) ? known : Make(meter, found);
         _keysSeen ??= new string?[text.Length < 4096 ? 32 : 256];
         ref string? seen = ref _keysSeen[(found[0] * 31 + found[^1] * 7 + length) & (_keysSeen.Length - 1)];
         return seen is not null && found.SequenceEqual(seen) ? seen : seen = Make(meter, found);
     }
 
+    /// <summary>The key that the previous object in the same array has in the place of the next member, or null.</summary>
+    private string? KeyInPreviousObject() => _depth > 1 && _open![2 * _depth - 2].Ref is DictObject dict
+        && _open[2 * _depth - 4].Ref is ListObject { Items: [.., { Ref: DictObject previous }] } && previous.IsAt(dict.Count)
+        ? previous.KeyAt(dict.Count).String : null;
+
+    [Prepaid("It takes the size of the string.")]
     private static string Make(Meter meter, ReadOnlySpan<char> text)
     {
         meter.Take(32 + 2L * text.Length);
@@ -72,6 +81,7 @@ internal sealed partial class JsonReader
         }
     }
 
+    [Bounded("It reads four digits.")]
     private char ReadCode(Meter meter, ref int start)
     {
         int code = 0;
@@ -85,6 +95,7 @@ internal sealed partial class JsonReader
         return (char)code;
     }
 
+    [ChargedByCaller("The distance that it advances.")]
     private JsonHooks ReadNumber(Meter meter)
     {
         string text = _text!;
@@ -107,20 +118,21 @@ internal sealed partial class JsonReader
         if (end > at)
         {
             _position = end;
-            if ((_hooks & (int)JsonHooks.Float) != 0) return RequestHook(text[start..end], JsonHooks.Float);
+            if ((_hooks & (int)JsonHooks.Float) != 0) return RequestHook(meter.CopyString(text.AsSpan(start..end)), JsonHooks.Float);
             meter.Work((end - start) / 8 + (hasExponent ? 4 : 0));
             AcceptHookResult(ReadFloat(text.AsSpan(start, end - start), at - start, hasExponent));
             return JsonHooks.None;
         }
         _position = at;
-        if ((_hooks & (int)JsonHooks.Integer) != 0) return RequestHook(text[start..at], JsonHooks.Integer);
-        AcceptHookResult(digits < 19 ? first > start ? -number : number : IntegerText.Parse(meter, text[start..at], 10));
+        if ((_hooks & (int)JsonHooks.Integer) != 0) return RequestHook(meter.CopyString(text.AsSpan(start..at)), JsonHooks.Integer);
+        AcceptHookResult(digits < 19 ? first > start ? -number : number : IntegerText.Parse(meter, meter.ScratchString(text.AsSpan(start..at)), 10));
         return JsonHooks.None;
     }
 
     /// <summary>
     /// Returns the end of the fraction and exponent after an integer, or the start position if there are none.
     /// </summary>
+    [ChargedByCaller("The distance that it advances.")]
     private static int FindFractionEnd(string text, int at, out bool hasExponent)
     {
         hasExponent = false;
@@ -139,6 +151,7 @@ internal sealed partial class JsonReader
         return exponent;
     }
 
+    [ChargedByCaller("The length of the text.")]
     private static double ReadFloat(ReadOnlySpan<char> text, int point, bool hasExponent)
     {
         // Up to 15 digits are exact as a float, and so is the power of ten that divides them.

@@ -29,7 +29,7 @@ internal sealed partial class JsonReader : LibraryObject
     private static readonly SearchValues<char> EndsOfPlainText = SearchValues.Create(
         "\"\\\0\x01\x02\x03\x04\x05\x06\a\b\t\n\v\f\r\x0E\x0F\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1A\e\x1C\x1D\x1E\x1F");
 
-    /// <summary>Keys that were read lately, by a hash. A short document has a small table, which takes less time to allocate.</summary>
+    /// <summary>Keys that this step has read, by a hash. A short document has a small table, which takes less time to allocate.</summary>
     private string?[]? _keysSeen;
     private string? _text;
     private int _position;
@@ -102,6 +102,8 @@ internal sealed partial class JsonReader : LibraryObject
     public bool Step(Meter meter, out JsonHooks hook)
     {
         hook = JsonHooks.None;
+        // A restored reader has no such table, and must be charged the same.
+        _keysSeen = null;
         int before = _position;
         for (int count = 0; count < ValuesPerStep; count++)
         {
@@ -110,7 +112,7 @@ internal sealed partial class JsonReader : LibraryObject
             before = _position;
             if (!_hasValue)
             {
-                SkipBlank();
+                SkipBlank(meter);
                 hook = ReadValue(meter);
                 if (hook != JsonHooks.None) break;
                 if (!_hasValue) continue;
@@ -119,8 +121,7 @@ internal sealed partial class JsonReader : LibraryObject
             {
                 Charge(meter, before);
                 if (!_isWhole) return true;
-                meter.Work((_text!.Length - _position) / 64);
-                SkipBlank();
+                SkipBlank(meter);
                 return _position == _text!.Length ? true : throw Error(meter, "Extra data", _position);
             }
             _hasValue = false;
@@ -135,11 +136,14 @@ internal sealed partial class JsonReader : LibraryObject
 
     private char Next => _position < _text!.Length ? _text[_position] : '\0';
 
-    private void SkipBlank()
+    [ChargedByCaller("The distance that it advances.")]
+    private void SkipBlank(Meter meter)
     {
         string text = _text!;
         int position = _position;
         while (position < text.Length && text[position] is <= ' ' and (' ' or '\n' or '\r' or '\t')) position++;
+        // An error of another kind than invalid JSON can follow, and then the step is not charged for its distance.
+        if (position - _position >= 64) meter.Scan<char>(position - _position);
         _position = position;
     }
 
@@ -151,6 +155,7 @@ internal sealed partial class JsonReader : LibraryObject
     }
 
     /// <summary>Reads a value, or the beginning of an array or object.</summary>
+    [ChargedByCaller("The distance that it advances.")]
     private JsonHooks ReadValue(Meter meter)
     {
         switch (Next)
@@ -160,14 +165,14 @@ internal sealed partial class JsonReader : LibraryObject
                 return JsonHooks.None;
             case '{':
                 _position++;
-                SkipBlank();
+                SkipBlank(meter);
                 Open(meter, (_hooks & (int)JsonHooks.Pairs) != 0 ? new ListObject(meter) : NewDict(meter), "object");
                 if (Next == '}') return CloseObject();
                 ReadKey(meter);
                 return JsonHooks.None;
             case '[':
                 _position++;
-                SkipBlank();
+                SkipBlank(meter);
                 Open(meter, new ListObject(meter), "array");
                 if (Next == ']') Close();
                 return JsonHooks.None;
@@ -216,16 +221,18 @@ internal sealed partial class JsonReader : LibraryObject
     }
 
     /// <summary>Reads a member's name and its colon.</summary>
+    [ChargedByCaller("The distance that it advances.")]
     private void ReadKey(Meter meter)
     {
         if (Next != '"') throw Error(meter, "Expecting property name enclosed in double quotes", _position);
         _open![2 * _depth - 1] = ReadString(meter, isKey: true);
-        SkipBlank();
+        SkipBlank(meter);
         if (Next != ':') throw Error(meter, "Expecting ':' delimiter", _position);
         _position++;
     }
 
     /// <summary>Adds the value to the enclosing array or object and reads the next delimiter.</summary>
+    [ChargedByCaller("The distance that it advances.")]
     private JsonHooks AddToOpen(Meter meter)
     {
         Value key = _open![2 * _depth - 1];
@@ -238,11 +245,11 @@ internal sealed partial class JsonReader : LibraryObject
             ((ListObject)container).Add(meter, new TupleObject(key, _value));
         }
         char end = key.IsBound ? '}' : ']';
-        SkipBlank();
+        SkipBlank(meter);
         if (Next == ',')
         {
             int comma = _position++;
-            SkipBlank();
+            SkipBlank(meter);
             if (Next == end)
                 throw Error(meter, key.IsBound ? "Illegal trailing comma before end of object" : "Illegal trailing comma before end of array", comma);
             if (key.IsBound) ReadKey(meter);

@@ -15,6 +15,7 @@ internal sealed partial class JsonWriter
     private static readonly SearchValues<char> Escaped = SearchValues.Create(
         [.. Enumerable.Range(0, 32).Select(code => (char)code), '"', '\\']);
 
+    [ChargedByCaller("The length of the text that it writes.")]
     private void WriteText(ReadOnlySpan<char> text)
     {
         _text.Append('"');
@@ -50,7 +51,7 @@ internal sealed partial class JsonWriter
         {
             string name = double.IsNaN(number) ? "NaN" : number > 0 ? "Infinity" : "-Infinity";
             if (!_style.AllowsNotFinite)
-                throw ProgramErrors.Value("Out of range float values are not JSON compliant: " + Literals.Of(number));
+                throw ProgramErrors.Value($"Out of range float values are not JSON compliant: {Literals.Of(number)}");
             _text.Append(name);
             return;
         }
@@ -69,15 +70,13 @@ internal sealed partial class JsonWriter
         FloatText.AppendShortest(ref _text, number);
     }
 
-    /// <returns>False if the key is left out.</returns>
-    private bool TryWriteKey(Value key, bool hasItems)
+    private static bool IsKey(Value plain) => plain.Ref is string || plain.IsNone || PlainData.IsNumber(plain);
+
+    [ChargedByCaller("The length of the text that it writes.")]
+    private void WriteKey(Value key, bool hasItems)
     {
         Value plain = PlainData.Unwrap(key);
-        if (plain.Ref is not string && !plain.IsNone && !PlainData.IsNumber(plain))
-        {
-            return _style.SkipsKeys ? false : throw ProgramErrors.Type(
-                $"keys must be str, int, float, bool or None, not {Classes.Of(key).FullName}");
-        }
+        if (!IsKey(plain)) throw ProgramErrors.Type($"keys must be str, int, float, bool or None, not {Classes.Of(key).FullName}");
         Separate(hasItems);
         if (plain.Ref is string text) WriteText(text);
         else
@@ -90,7 +89,6 @@ internal sealed partial class JsonWriter
             _text.Append('"');
         }
         _text.Append(_style.KeySeparator);
-        return true;
     }
 
     private static DictObject Sort(Meter meter, DictObject dict)

@@ -105,6 +105,7 @@ internal sealed partial class JsonWriter : LibraryObject
 
     /// <summary>Writes a value or the start of a list or dict.</summary>
     /// <returns>False if JSON cannot represent the value.</returns>
+    [ChargedByCaller("The length of the text that it writes.")]
     private bool Write(ValueMachine machine, Value value)
     {
         Meter meter = machine.Meter;
@@ -170,6 +171,7 @@ internal sealed partial class JsonWriter : LibraryObject
     }
 
     /// <summary>Begins the next item of the innermost list or dict, or ends it.</summary>
+    [ChargedByCaller("The length of the text that it writes.")]
     private void Continue(Meter meter)
     {
         Span<Value> level = _open.AsSpan(Slots * (_depth - 1), Slots);
@@ -192,9 +194,13 @@ internal sealed partial class JsonWriter : LibraryObject
                 return;
             case DictObject dict:
                 int first = index;
-                while (index < dict.End && !(dict.IsAt(index) && TryWriteKey(dict.KeyAt(index), hasItems))) index++;
-                _text.Meter.Work((index - first) / 8);
-                if (index < dict.End) Take(dict.ItemAt(index), level, index);
+                while (index < dict.End && (!dict.IsAt(index) || _style.SkipsKeys && !IsKey(PlainData.Unwrap(dict.KeyAt(index))))) index++;
+                meter.Work((index - first) / 8);
+                if (index < dict.End)
+                {
+                    WriteKey(dict.KeyAt(index), hasItems);
+                    Take(dict.ItemAt(index), level, index);
+                }
                 else End('}');
                 return;
             default:

@@ -11,6 +11,7 @@ namespace Iridium.Palladium.Library.Modules.Json;
 /// is on the stack (benchmark <c>palladium --filter embedded</c>). Any other document is left to <see cref="JsonReader"/>.
 /// </summary>
 /// <remarks>The methods are optimized from their first call, because a host passes thousands of documents before .NET would optimize them.</remarks>
+[Bounded("It makes one pass over at most MaxLength characters, for which TryRead charges.")]
 internal ref struct ShortJsonReader(Meter meter, ReadOnlySpan<char> text)
 {
     private const int MaxLength = 16 << 10;

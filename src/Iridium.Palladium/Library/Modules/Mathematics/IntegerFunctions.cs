@@ -60,6 +60,7 @@ internal static class IntegerFunctions
     }
 
     /// <summary>Stein's algorithm, which needs no division.</summary>
+    [Bounded("Each step removes one of at most 126 bits.")]
     private static long Gcd(long left, long right)
     {
         if (left == 0 || right == 0) return left | right;
@@ -72,9 +73,11 @@ internal static class IntegerFunctions
         return left << twos;
     }
 
+    [Prepaid("The price of a greatest common divisor also covers the division by it.")]
     public static Value Lcm(ref NativeCall call)
     {
         BigInteger result = 1;
+        call.Meter.Loop(call.Object<TupleObject>(0).Count);
         foreach (Value number in call.Object<TupleObject>(0).Items)
         {
             BigInteger other = BigInteger.Abs(Read(number));
@@ -101,6 +104,7 @@ internal static class IntegerFunctions
     }
 
     /// <summary>The largest integer whose square is not larger.</summary>
+    [ChargedByCaller("One division of the number for each doubling of its length beyond 104 bits.")]
     public static BigInteger Root(BigInteger number)
     {
         int shift = (int)Math.Max(0, number.GetBitLength() - 104) & ~1;
@@ -131,7 +135,11 @@ internal static class IntegerFunctions
     private static Value Product(Meter meter, BigInteger from, long count)
     {
         BigInteger result = 1;
-        for (long index = 0; index < count; index++) result = IntegerArithmetic.Multiply(meter, result, from - index);
+        for (long index = 0; index < count; index++)
+        {
+            meter.Scan<byte>(from.GetBitLength() / 8);
+            result = IntegerArithmetic.Multiply(meter, result, from - index);
+        }
         return Value.Of(result);
     }
 
@@ -142,6 +150,7 @@ internal static class IntegerFunctions
         return Value.Of(Multiply(meter, Math.Max(first, 1), last));
     }
 
+    [Prepaid("It multiplies at most eight words by itself.")]
     private static BigInteger Multiply(Meter meter, long first, long last)
     {
         if (last - first < 8)

@@ -33,7 +33,8 @@ internal static class Sums
             (Value a, Value b) = (PlainData.Unwrap(left[index]), PlainData.Unwrap(right[index]));
             if (!a.IsFloat && !b.IsFloat && PlainData.IsNumber(a) && PlainData.IsNumber(b))
             {
-                call.Work(integers.GetBitLength() / 1024);
+                // Each step copies the total, which can be far longer than the product.
+                if (integers.GetBitLength() is >= 1024 and var bits) IntegerArithmetic.Charge(call.Meter, bits);
                 integers += IntegerArithmetic.Multiply(call.Meter, PlainData.Integer(a), PlainData.Integer(b));
                 continue;
             }
@@ -68,8 +69,8 @@ internal static class Sums
     public static Value Length(ref NativeCall call)
     {
         ReadOnlySpan<Value> items = call.Object<TupleObject>(0).Items;
-        if (HasObjects(items)) return call.Defer("math_with_floats", call.Function!, true, call[0]);
         call.Work(4 * items.Length);
+        if (HasObjects(items)) return call.Defer("math_with_floats", call.Function!, true, call[0]);
         double[] lengths = call.Meter.Scratch<double>(items.Length);
         for (int index = 0; index < lengths.Length; index++) lengths[index] = Math.Abs(ToFloat(items[index]));
         return Length(lengths);
@@ -81,8 +82,8 @@ internal static class Sums
         if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> to)) return Iterables.Leave(ref call, 1);
         if (from.Length != to.Length)
             return call.Raise(ErrorKind.ValueError, "both points must have the same number of dimensions");
-        if (HasObjects(from) || HasObjects(to)) return call.Defer("math_with_floats", call.Function!, false, call[0], call[1]);
         call.Work(from.Length);
+        if (HasObjects(from) || HasObjects(to)) return call.Defer("math_with_floats", call.Function!, false, call[0], call[1]);
         double[] lengths = call.Meter.Scratch<double>(from.Length);
         for (int index = 0; index < lengths.Length; index++)
             lengths[index] = Math.Abs(ToFloat(from[index]) - ToFloat(to[index]));
@@ -90,6 +91,7 @@ internal static class Sums
     }
 
     /// <summary>Whether any item, such as a decimal or fraction, needs its own methods called.</summary>
+    [ChargedByCaller("The number of items.")]
     private static bool HasObjects(ReadOnlySpan<Value> items)
     {
         foreach (Value item in items)
@@ -106,6 +108,7 @@ internal static class Sums
     }
 
     /// <summary>Scales the values so that no square overflows or underflows.</summary>
+    [ChargedByCaller("The number of lengths.")]
     public static double Length(double[] lengths)
     {
         double largest = 0;

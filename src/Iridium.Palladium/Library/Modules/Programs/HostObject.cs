@@ -47,18 +47,21 @@ internal sealed class HostObject(string kind, string methods, DictObject? member
         fields.Visit(ref _fields);
     }
 
-    public void AddParts(Parts parts) => parts.Add($"<{_kind} of the host>");
+    public void AddParts(Parts parts) => parts.Add("<").Add(Kind).Add(" of the host>");
 
     private static Value Attribute(ref NativeCall call)
     {
         (HostObject self, string name) = (call.Object<HostObject>(0), call.Name(1));
         if (self.Fields.Get(name) is { IsBound: true } field) return field;
-        if (!self._methods!.Contains($" {name} ", StringComparison.Ordinal))
+        if (!self.HasMethod(name))
             return call.Raise(ErrorKind.AttributeError, $"'{self.Kind}' object has no attribute '{name}'");
         var method = new HostMethod(self, name);
         call.Meter.Take(method.Bytes);
         return method;
     }
+
+    [Bounded("The host decides the methods, and a longer name is not copied.")]
+    private bool HasMethod(string name) => name.Length < _methods!.Length && _methods.Contains($" {name} ", StringComparison.Ordinal);
 }
 
 /// <summary>A method of a <see cref="HostObject"/>.</summary>

@@ -28,5 +28,5 @@ internal sealed class ProgramFunction(string program, string name) : LibraryObje
         fields.Visit(ref _name);
     }
 
-    public void AddParts(Parts parts) => parts.Add($"<function {_name} of program {_program}>");
+    public void AddParts(Parts parts) => parts.Add("<function ").Add(Name).Add(" of program ").Add(Program).Add(">");
 }

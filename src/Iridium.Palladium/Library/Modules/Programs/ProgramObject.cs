@@ -21,14 +21,14 @@ internal sealed class ProgramObject(string name) : LibraryObject(Type), ICompoun
 
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _name);
 
-    public void AddParts(Parts parts) => parts.Add($"<program {_name}>");
+    public void AddParts(Parts parts) => parts.Add("<program ").Add(Name).Add(">");
 
     public override bool TryHash(Meter meter, int seed, out long hash) => PlainData.TryHash(meter, Name, seed, out hash);
 
     public override bool TryEquals(Meter meter, Value other, out bool equal)
     {
         meter.Scan<char>(Name.Length);
-                equal = other.Ref is ProgramObject program && program.Name == Name;
+        equal = other.Ref is ProgramObject program && program.Name == Name;
         return true;
     }
 }

@@ -153,9 +153,11 @@ internal static class ProgramsModule
         },
     };
 
-    public static Value Ask(ref NativeCall call, string what, params ReadOnlySpan<Value> arguments) =>
+    public static Value Ask(
+        ref NativeCall call, [Bounded("It is a literal.")] string what, [Bounded("Each caller lists them.")] params ReadOnlySpan<Value> arguments) =>
         call.RequestFromHost(new TupleObject(Prefix + what, new TupleObject(arguments)));
 
+    [Bounded("It creates a static class.")]
     private static ClassObject CreateHostTimeout()
     {
         ClassObject timeout = Classes.ByName["TimeoutError"];
@@ -172,6 +174,7 @@ internal static class ProgramsModule
     private static Value MarkMigration(ref NativeCall call) => call[0].Ref is FunctionObject
         ? call[0] : call.Raise(ErrorKind.TypeError, $"@migration decorates a function, not {Describe(call[0])}");
 
+    [Bounded("It rejects more than MaxNameLength characters first.")]
     private static Value Instance(ref NativeCall call)
     {
         (string deployment, string key) = (call.String(0), call.String(1));
@@ -188,14 +191,18 @@ internal static class ProgramsModule
     }
 
     /// <summary>What is called without waiting: another program's function, or one of its own.</summary>
-    private static Value Later(ref NativeCall call, string what, Value program, Value function, Value arguments, Value named, params ReadOnlySpan<Value> when)
+    private static Value Later(
+        ref NativeCall call, string what, Value program, Value function, Value arguments, Value named,
+        [Bounded("Callers list them.")] params ReadOnlySpan<Value> when)
     {
+        // A program can give its function a name of any length, which is hashed.
+        if (function.Ref is FunctionObject { Name.Length: var length }) call.Work(length / 32);
         Value to, name;
         if (function.Ref is ProgramFunction other) (to, name) = (other.Program, other.Name);
         // Only what has a name in the module is found again when the time has come.
         else if (function.Ref is FunctionObject own && call.Machine.FindVariable(own.Name).Ref == own) (to, name) = (Value.None, own.Name);
         else if (NameInMainModule(ref call, function) is { } decorated) (to, name) = (Value.None, call.NewString(decorated));
-        else if (function.Ref is FunctionObject tested && TestingModule.NameInTest(call.Machine, tested) is { } path) (to, name) = (Value.None, call.NewString(path));
+        else if (function.Ref is FunctionObject tested && TestingModule.NameInTest(call.Machine, tested) is { } path) (to, name) = (Value.None, path);
         else return call.Raise(ErrorKind.TypeError, $"{what}() takes a function of a program, or one that this module defines, not {Describe(function)}");
         return Ask(ref call, what, [program.IsBound ? program : Value.None, to, name, new TupleObject(arguments, named), .. when]);
     }
@@ -205,10 +212,21 @@ internal static class ProgramsModule
     {
         ValueMachine machine = call.Machine;
         call.Work(machine.Program.Globals.Length);
-        return function.Ref is not (FunctionObject or InstanceObject) ? null : machine.Program.Modules[machine.MainModuleNumber].Globals
-            .Where(variable => machine.Globals[variable.Slot].Ref == function.Ref && Exchange.OwnFunctions.Find(machine, variable.Name, isInternal: true).IsBound)
-            .OrderBy(variable => variable.Slot).Select(variable => variable.Name).FirstOrDefault();
+        if (function.Ref is not (FunctionObject or InstanceObject)) return null;
+        (string? Name, int Slot) first = (null, int.MaxValue);
+        foreach ((string name, int slot) in machine.Program.Modules[machine.MainModuleNumber].Globals)
+        {
+            if (slot > first.Slot || machine.Globals[slot].Ref != function.Ref) continue;
+            // Deciding can take another pass over all variables, and a search of the object's classes.
+            call.Meter.Loop(machine.Program.Globals.Length + Classes.Of(function).Mro.Length);
+            if (Exchange.OwnFunctions.Find(machine, name, isInternal: true).IsBound) first = (name, slot);
+        }
+        return first.Name;
     }
 
-    private static string Describe(Value value) => value.Ref is FunctionObject { Name: var name } ? $"'{name}'" : $"a {Classes.Of(value).Name}";
+    private static ErrorText Describe(Value value)
+    {
+        if (value.Ref is FunctionObject function) return $"'{function.Name}'";
+        return $"a {Classes.Of(value).Name}";
+    }
 }

@@ -37,7 +37,7 @@ internal static class TasksModule
     });
 
     /// <summary>Completes a native call with a function of <see cref="StepsModule"/>.</summary>
-    public static Value InLoop(ref NativeCall call, string function, params ReadOnlySpan<Value> arguments)
+    public static Value InLoop(ref NativeCall call, string function, [Bounded("Callers list them.")] params ReadOnlySpan<Value> arguments)
     {
         if (!call.Machine.HasModule(StepsModule))
             return call.Raise(ErrorKind.RuntimeError, "an async host function or call() must be awaited in an `async def` function");
@@ -45,7 +45,8 @@ internal static class TasksModule
             ? call.Call(imported, arguments) : call.Defer(Entry, [function, .. arguments]);
     }
 
-    private static Value Ask(ref NativeCall call, string what, params ReadOnlySpan<Value> arguments) =>
+    private static Value Ask(
+        ref NativeCall call, [Bounded("It is a literal.")] string what, [Bounded("Each caller lists them.")] params ReadOnlySpan<Value> arguments) =>
         call.RequestFromHost(new TupleObject(Prefix + what, new TupleObject(arguments)));
 
     /// <returns>The number of the host call; None if the function is the program's own.</returns>
@@ -57,7 +58,7 @@ internal static class TasksModule
         {
             string name when call[3].Bits != 0 => Ask(ref call, "start", name, arguments),
             FunctionObject { Code: var code } when HostImports.IsHostFunction(program, code) =>
-                Ask(ref call, "start", $"{program.Modules[code.Module].Name}.{code.Name}", arguments),
+                Ask(ref call, "start", call.Meter.Interpolate($"{program.Modules[code.Module].Name}.{code.Name}"), arguments),
             ProgramFunction other => Ask(ref call, "call", other.Program, other.Name, arguments),
             _ => Value.None,
         };

@@ -22,7 +22,7 @@ internal static class TestingModule
     /// <summary>Returns the name under which a test's timer finds a function of any of its modules; null outside tests.</summary>
     public static string? NameInTest(ValueMachine machine, FunctionObject function) =>
         DriverOf(machine) is not null && machine.Modules[function.Code.Module] is { } module && machine.FindInModule(module, function.Name).Ref == function
-            ? $"{module.Name}:{function.Name}" : null;
+            ? machine.Meter.Interpolate($"{module.Name}:{function.Name}") : null;
 
     /// <summary>A program that a test starts has the same image, but has not run the test driver.</summary>
     private static ModuleObject? DriverOf(ValueMachine machine) => machine.IsInternal(Driver) ? machine.ModuleOf(Driver) : null;

@@ -50,5 +50,5 @@ internal sealed class TimerObject(string program, long number) : LibraryObject(T
         fields.Visit(ref _number);
     }
 
-    public void AddParts(Parts parts) => parts.Add($"<timer {_number} of program {_program}>");
+    public void AddParts(Parts parts) => parts.Add($"<timer {_number} of program ").Add(_program!).Add(">");
 }

@@ -1,4 +1,5 @@
 using System.Numerics;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Randomness;
 
@@ -16,6 +17,7 @@ internal sealed class MersenneTwister
 
     public ReadOnlySpan<uint> State => _state;
 
+    [Bounded("The state has a fixed length.")]
     public void Restore(ReadOnlySpan<uint> state, int index)
     {
         state.CopyTo(_state);
@@ -23,8 +25,10 @@ internal sealed class MersenneTwister
     }
 
     /// <param name="seed">Not negative.</param>
-    public void Seed(BigInteger seed)
+    [Prepaid("It makes two copies of the seed, and RandomModule.Seed charges for the passes.")]
+    public void Seed(Meter meter, BigInteger seed)
     {
+        meter.TakeScratch(seed.GetBitLength() / 4);
         var key = new uint[Math.Max(1, (int)((seed.GetBitLength() + 31) / 32))];
         byte[] bytes = seed.ToByteArray(isUnsigned: true);
         for (int index = 0; index < bytes.Length; index++) key[index / 4] |= (uint)bytes[index] << 8 * (index % 4);
@@ -72,6 +76,7 @@ internal sealed class MersenneTwister
         return low | (ulong)(Next() >> 64 - bits) << 32;
     }
 
+    [ChargedByCaller("The bits, and twice their memory.")]
     public BigInteger NextBits(long bits)
     {
         var bytes = new byte[(bits + 31) / 32 * 4];
@@ -84,6 +89,7 @@ internal sealed class MersenneTwister
     }
 
     /// <summary>Returns a uniformly distributed integer in [0, limit).</summary>
+    [Bounded("Half of all draws succeed, and a crafted state delays that for at most 20,000, which setstate pays for.")]
     public long NextBelow(long limit)
     {
         int bits = 64 - BitOperations.LeadingZeroCount((ulong)limit);
@@ -95,10 +101,12 @@ internal sealed class MersenneTwister
     }
 
     /// <inheritdoc cref="NextBelow(long)"/>
-    public BigInteger NextBelow(BigInteger limit)
+    public BigInteger NextBelow(Meter meter, BigInteger limit)
     {
         while (true)
         {
+            // A crafted state can have thousands of draws rejected.
+            meter.Work(limit.GetBitLength() / 64);
             BigInteger number = NextBits(limit.GetBitLength());
             if (number < limit) return number;
         }

@@ -77,7 +77,7 @@ internal static class RandomModule
         if (bits < 0) return call.Raise(ErrorKind.ValueError, "number of bits must be non-negative");
         if (bits < 64) return (long)Self(ref call).Twister.NextBits((int)bits);
         call.Work(bits / 64);
-        if (bits > 1L << 32 || !call.Memory(bits / 4)) return call.MemoryError();
+        if (bits > IntegerArithmetic.MaxBits || !call.Memory(bits / 4)) return call.MemoryError();
         return Value.Of(Self(ref call).Twister.NextBits(bits));
     }
 
@@ -92,7 +92,7 @@ internal static class RandomModule
         return new BytesObject(bytes);
     }
 
-    private static BigInteger Integer(ref NativeCall call, int index)
+    private static BigInteger ChargedInteger(ref NativeCall call, int index)
     {
         Value value = PlainData.Unwrap(call[index]);
         if (value.Ref is BigIntegerObject big)
@@ -105,6 +105,7 @@ internal static class RandomModule
             : throw ProgramErrors.NotAnInteger(call[index]);
     }
 
+    [Prepaid("It charges for the length of each bound, and for the product of the lengths of the range and the step.")]
     private static Value Range(ref NativeCall call)
     {
         MersenneTwister twister = Self(ref call).Twister;
@@ -113,20 +114,20 @@ internal static class RandomModule
             if (call[2].IsNone && call[1].Bits > 0) return twister.NextBelow(call[1].Bits);
             if (call[2].IsInteger && call[2].Bits > call[1].Bits && call[2].Bits - call[1].Bits > 0) return call[1].Bits + twister.NextBelow(call[2].Bits - call[1].Bits);
         }
-        BigInteger start = Integer(ref call, 1);
+        BigInteger start = ChargedInteger(ref call, 1);
         if (call[2].IsNone)
         {
             if (call.Has(3)) return call.Raise(ErrorKind.TypeError, "Missing a non-None stop argument");
             return start.Sign > 0
-                ? Below(twister, start)
+                ? Below(call.Meter, twister, start)
                 : call.Raise(ErrorKind.ValueError, "empty range for randrange()");
         }
-        BigInteger stop = Integer(ref call, 2);
-        BigInteger step = call.Has(3) ? Integer(ref call, 3) : 1;
+        BigInteger stop = ChargedInteger(ref call, 2);
+        BigInteger step = call.Has(3) ? ChargedInteger(ref call, 3) : 1;
         if (step.IsZero) return call.Raise(ErrorKind.ValueError, "zero step for randrange()");
         call.Work((stop - start).GetBitLength() / 256 * (step.GetBitLength() / 256));
         BigInteger count = (stop - start + step - step.Sign) / step;
-        if (count.Sign > 0) return Value.Of(start + step * PlainData.Integer(Below(twister, count)));
+        if (count.Sign > 0) return Value.Of(start + step * PlainData.Integer(Below(call.Meter, twister, count)));
         string shown = step.IsOne ? Format(call.Meter, start, stop) : Format(call.Meter, start, stop, step);
         return call.Raise(ErrorKind.ValueError, $"empty range in randrange({shown})");
     }
@@ -138,16 +139,17 @@ internal static class RandomModule
         if (first.IsInteger && last.IsInteger && last.Bits >= first.Bits
             && (ulong)(last.Bits - first.Bits) < long.MaxValue)
             return first.Bits + twister.NextBelow(last.Bits - first.Bits + 1);
-        (BigInteger start, BigInteger end) = (Integer(ref call, 1), Integer(ref call, 2) + 1);
-        return end > start ? Value.Of(start + PlainData.Integer(Below(twister, end - start)))
+        (BigInteger start, BigInteger end) = (ChargedInteger(ref call, 1), ChargedInteger(ref call, 2) + 1);
+        return end > start ? Value.Of(start + PlainData.Integer(Below(call.Meter, twister, end - start)))
             : call.Raise(ErrorKind.ValueError, $"empty range in randrange({Format(call.Meter, start, end)})");
     }
 
+    [Amortized("There are at most three numbers, and NumberText.Of limits and charges for each.")]
     private static string Format(Meter meter, params BigInteger[] numbers) =>
         string.Join(", ", numbers.Select(number => Formatting.NumberText.Of(meter, number)));
 
-    private static Value Below(MersenneTwister twister, BigInteger limit) =>
-        limit <= long.MaxValue ? twister.NextBelow((long)limit) : Value.Of(twister.NextBelow(limit));
+    private static Value Below(Meter meter, MersenneTwister twister, BigInteger limit) =>
+        limit <= long.MaxValue ? twister.NextBelow((long)limit) : Value.Of(twister.NextBelow(meter, limit));
 
     private static Value Uniform(ref NativeCall call)
     {

@@ -41,14 +41,14 @@ internal sealed class RandomObject() : LibraryObject(Type)
         Value plain = PlainData.Unwrap(seed);
         BigInteger number = plain.Ref switch
         {
-            string text => Extend(ToUtf8(meter, text)),
-            BytesObject or ByteArrayObject => Extend(PlainData.Bytes(plain)),
+            string text => Extend(meter, ToUtf8(meter, text)),
+            BytesObject or ByteArrayObject => Extend(meter, PlainData.Bytes(plain)),
             _ when plain.IsFloat => (ulong)PlainData.HashFloat(plain.Float),
             _ when PlainData.IsNumber(plain) => BigInteger.Abs(PlainData.Integer(plain)),
             _ => throw ProgramErrors.Type(
                 "The only supported seed types are:\nNone, int, float, str, bytes, and bytearray."),
         };
-        _twister.Seed(number);
+        _twister.Seed(meter, number);
         _isSeeded = true;
         _second = double.NaN;
     }
@@ -77,6 +77,7 @@ internal sealed class RandomObject() : LibraryObject(Type)
     }
 
     /// <exception cref="ProgramError">The state is invalid.</exception>
+    [Bounded("It checks the length of the state before it reads it.")]
     public void SetState(Value value)
     {
         if (value.Ref is not TupleObject { Count: 3 } state || state[1].Ref is not TupleObject words
@@ -88,7 +89,6 @@ internal sealed class RandomObject() : LibraryObject(Type)
         _isSeeded = true;
     }
 
-    /// <summary>Extends a string seed so that all its bits matter and short seeds are well mixed.</summary>
     private static byte[] ToUtf8(Meter meter, string text)
     {
         byte[] bytes = meter.Scratch<byte>(Encoding.UTF8.GetByteCount(text));
@@ -96,6 +96,11 @@ internal sealed class RandomObject() : LibraryObject(Type)
         return bytes;
     }
 
-    private static BigInteger Extend(ReadOnlySpan<byte> seed) =>
-        new([.. seed, .. SHA512.HashData(seed)], isUnsigned: true, isBigEndian: true);
+    /// <summary>Extends a string seed so that all its bits matter and short seeds are well mixed.</summary>
+    [Prepaid("It makes two copies of the seed, and RandomModule.Seed charges for the hash.")]
+    private static BigInteger Extend(Meter meter, ReadOnlySpan<byte> seed)
+    {
+        meter.TakeScratch(2L * seed.Length);
+        return new([.. seed, .. SHA512.HashData(seed)], isUnsigned: true, isBigEndian: true);
+    }
 }

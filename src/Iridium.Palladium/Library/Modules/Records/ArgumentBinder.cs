@@ -1,3 +1,4 @@
+using Iridium.Palladium.Library.Formatting;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Records;
@@ -21,6 +22,7 @@ internal readonly ref struct ArgumentBinder(
     public Value[] Bind(Meter meter, ReadOnlySpan<Value> positional, DictObject keywords)
     {
         meter.Work((WorkFor(_parameters) + WorkFor(_keywordOnly)) * (8 + keywords.End) / 8);
+        keywords.ChargeForDeletedEntries(meter);
         Value[] values = meter.Scratch<Value>(_parameters.Length + _keywordOnly.Length);
         positional[..Math.Min(positional.Length, _parameters.Length)].CopyTo(values);
         for (int index = 0; index < keywords.End; index++)
@@ -39,6 +41,7 @@ internal readonly ref struct ArgumentBinder(
     }
 
     /// <summary>Returns the fuel for searching the names. A typical number of names is free.</summary>
+    [Bounded("Callers charge its result, which covers this loop too.")]
     public static long WorkFor(ReadOnlySpan<Value> names)
     {
         long work = names.Length;
@@ -46,6 +49,7 @@ internal readonly ref struct ArgumentBinder(
         return work / 64 * 64;
     }
 
+    [ChargedByCaller("WorkFor the names.")]
     private int IndexOfParameter(string name)
     {
         for (int place = 0; place < _parameters.Length; place++)
@@ -55,6 +59,7 @@ internal readonly ref struct ArgumentBinder(
         return -1;
     }
 
+    [ChargedByCaller("WorkFor the names.")]
     private void FillDefaults(Meter meter, Span<Value> values, ReadOnlySpan<Value> names, int first, string kind)
     {
         MeteredList<string>? missing = null;
@@ -63,18 +68,25 @@ internal readonly ref struct ArgumentBinder(
             ref Value value = ref values[first + place];
             if (value.IsBound) continue;
             value = defaults.Get(names[place].String!);
-            if (value.IsBound) continue;
-            meter.Take(ValueMachine.StringBytes(names[place].String!.Length));
-            (missing ??= new MeteredList<string>(meter)).Add($"'{names[place].String}'");
+            if (!value.IsBound) (missing ??= new MeteredList<string>(meter)).Add(names[place].String!);
         }
-        if (missing is null) return;
-        string list = missing.Count switch
+        if (missing is not null) throw Missing(meter, missing.Items, kind);
+    }
+
+    private ProgramError Missing(Meter meter, ReadOnlySpan<string> names, string kind)
+    {
+        // The message shows less than this.
+        const int MaxLength = 4096;
+        var list = new TextBuffer(meter);
+        for (int index = 0; index < names.Length && list.Length < MaxLength; index++)
         {
-            1 => missing[0],
-            2 => $"{missing[0]} and {missing[1]}",
-            _ => $"{string.Join(", ", missing.Items[..^1])}, and {missing[^1]}",
-        };
-        throw ProgramErrors.Type($"{function}() missing {missing.Count} required {kind} argument{Plural(missing.Count)}: {list}");
+            list.Append(index == 0 ? "'" : index < names.Length - 1 ? ", '" : index == 1 ? " and '" : ", and '");
+            list.Append(names[index].AsSpan(0, Math.Min(names[index].Length, MaxLength)));
+            list.Append('\'');
+        }
+        ErrorText message = $"{function}() missing {names.Length} required {kind} argument{Plural(names.Length)}: {list.Written}";
+        list.Release();
+        return ProgramErrors.Type(message);
     }
 
     private ProgramError Unexpected(Meter meter, string name)
@@ -83,11 +95,12 @@ internal readonly ref struct ArgumentBinder(
         meter.Work(50L * Math.Min(Suggestion.MaxCandidates, _parameters.Length + _keywordOnly.Length));
         foreach (Value parameter in _parameters) known.Add(parameter.String!);
         foreach (Value parameter in _keywordOnly) known.Add(parameter.String!);
-        string hint = Suggestion.For(name, known.ToArray()) is { } near ? $". Did you mean '{near}'?" : "";
+        string hint = Suggestion.Sentence(name, known.ToArray());
         return ProgramErrors.Type($"{function}() got an unexpected keyword argument '{name}'{hint}");
     }
 
     /// <remarks>These errors count <c>self</c>.</remarks>
+    [ChargedByCaller("WorkFor the names.")]
     private ProgramError TooMany(int given, DictObject keywords)
     {
         int optional = 0;
@@ -100,10 +113,10 @@ internal readonly ref struct ArgumentBinder(
         string takes = optional > 0 ? $"from {max - optional} to {max} positional arguments"
             : $"{max} positional argument{Plural(max)}";
         given++;
-        return ProgramErrors.Type(named > 0
-            ? $"{function}() takes {takes} but {given} positional argument{Plural(given)} " +
-                $"(and {named} keyword-only argument{Plural(named)}) were given"
-            : $"{function}() takes {takes} but {given} {(given == 1 ? "was" : "were")} given");
+        return named > 0
+            ? ProgramErrors.Type($"{function}() takes {takes} but {given} positional argument{Plural(given)} " +
+                $"(and {named} keyword-only argument{Plural(named)}) were given")
+            : ProgramErrors.Type($"{function}() takes {takes} but {given} {(given == 1 ? "was" : "were")} given");
     }
 
     private static string Plural(int count) => count == 1 ? "" : "s";

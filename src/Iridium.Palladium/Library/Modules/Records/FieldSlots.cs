@@ -6,6 +6,7 @@ namespace Iridium.Palladium.Library.Modules.Records;
 /// <remarks>
 /// The class caches these objects until its members change. Nothing that a program can observe, including fuel, depends on that cache.
 /// </remarks>
+[Bounded("It has at most MaxFields names of MaxNameLength characters, and a class keeps MaxCached of them.")]
 internal sealed class FieldSlots
 {
     /// <summary>Classes with more fields, or longer names, take the general path. This bounds the cache, which is not metered.</summary>
@@ -34,7 +35,7 @@ internal sealed class FieldSlots
     {
         _names = names;
         _slots = new int[names.Count];
-        _objectDefaults = [];
+        List<InstanceObject> objectDefaults = [];
         _isPlain = !type.FindUserMember("__getattribute__").IsBound;
         _hasSetter = type.FindUserMember("__setattr__").IsBound;
         foreach (Value name in names.Items)
@@ -42,8 +43,9 @@ internal sealed class FieldSlots
             object? member = type.FindUserMember(name.String!).Ref;
             _isPlain &= member is not (PropertyObject or TupleField);
             _isAllowed &= type.Allows(name.String!);
-            if (member is InstanceObject instance) _objectDefaults = [.. _objectDefaults, instance];
+            if (member is InstanceObject instance) objectDefaults.Add(instance);
         }
+        _objectDefaults = [.. objectDefaults];
     }
 
     /// <summary>Returns null if the fields need the general path. Charges for one pass over them.</summary>
@@ -83,7 +85,7 @@ internal sealed class FieldSlots
     public bool CanSet(bool isRaw) => _isAllowed && (isRaw || !_hasSetter);
 
     /// <summary>Sets all fields. Check <see cref="CanSet"/> first.</summary>
-    public void Set(Meter meter, InstanceObject instance, ReadOnlySpan<Value> values)
+    public void Set(ValueMachine machine, InstanceObject instance, ReadOnlySpan<Value> values)
     {
         bool isNew = instance.Shape == instance.Class.EmptyShape;
         if (isNew && _newShape is not null && instance.Slots.Length >= values.Length)
@@ -92,7 +94,7 @@ internal sealed class FieldSlots
             instance.Shape = _newShape;
             return;
         }
-        for (int index = 0; index < values.Length; index++) instance.SetAttribute(meter, _names[index].String!, values[index]);
+        for (int index = 0; index < values.Length; index++) instance.SetComputedAttribute(machine, _names[index].String!, values[index]);
         if (isNew && instance.Shape.Count == values.Length) _newShape = instance.Shape;
     }
 

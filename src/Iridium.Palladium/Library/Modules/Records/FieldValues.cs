@@ -5,6 +5,7 @@ namespace Iridium.Palladium.Library.Modules.Records;
 
 /// <summary>Room on the stack for the fields of one record.</summary>
 [InlineArray(FieldSlots.MaxFields)]
+[Bounded("Callers pass at most FieldSlots.MaxFields fields, and limit or charge for the lengths of their names.")]
 internal struct FieldValues
 {
     private Value _first;

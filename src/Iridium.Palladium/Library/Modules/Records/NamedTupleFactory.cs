@@ -3,7 +3,7 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Records;
 
 /// <summary>The <c>__new__</c> of a named tuple: it takes the fields by position or name.</summary>
-internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictObject? defaults) : CallShortcut(Type)
+internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictObject? defaults) : CallShortcut(Type, isFunction: true)
 {
     private string? _name = name;
     private TupleObject? _fields = fields;
@@ -14,8 +14,7 @@ internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictO
 
     public static MemberTable Table { get; } = new()
     {
-        { "__new__", "cls, name, fields, defaults, /", static (ref call) =>
-            new NamedTupleFactory(call.String(1), call.Object<TupleObject>(2), call.Object<DictObject>(3)) },
+        { "__new__", "cls, name, fields, defaults, /", New },
         { "__call__", "self, cls, /, *args, **kwargs", Make },
         { "__name__", static (ref call) => "__new__" },
         { "__qualname__", static (ref call) => call.Object<NamedTupleFactory>(0)._name! },
@@ -29,10 +28,12 @@ internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictO
         fields.Visit(ref _defaults);
     }
 
+    [Prepaid("The array becomes the tuple that is charged for.")]
     public override Value TryCall(ValueMachine machine, ReadOnlySpan<Value> arguments, ReadOnlySpan<Value> keywords)
     {
         ReadOnlySpan<Value> fields = _fields!.Items;
-        if (arguments[0].Ref is not ClassObject type || fields.Length > FieldSlots.MaxFields || type.WorkToFind("") > 0 || !type.IsSubclassOf(Classes.Tuple))
+        if (arguments.Length <= keywords.Length || arguments[0].Ref is not ClassObject type
+            || fields.Length > FieldSlots.MaxFields || type.WorkToFind("") > 0 || !type.IsSubclassOf(Classes.Tuple))
             return default;
         machine.Meter.Work(1 + keywords.Length + (arguments.Length - 1 == fields.Length && keywords.IsEmpty ? 0 : ArgumentBinder.WorkFor(fields)));
         machine.Meter.Take(TupleObject.BytesFor(fields.Length));
@@ -44,6 +45,13 @@ internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictO
         return new TupleObject(values, type);
     }
 
+    private static Value New(ref NativeCall call)
+    {
+        RecordsModule.CheckNames(call.Meter, call.Object<TupleObject>(2).Items);
+        return new NamedTupleFactory(call.String(1), call.Object<TupleObject>(2), call.Object<DictObject>(3));
+    }
+
+    [Prepaid("The array becomes the tuple that is charged for.")]
     private static Value GetDefaults(ref NativeCall call)
     {
         DictObject defaults = call.Object<NamedTupleFactory>(0)._defaults!;

@@ -51,12 +51,13 @@ internal sealed class RecordInitializer() : CallShortcut(Type)
             if (_factories![index].IsBound && values[index].Ref == _defaults![index].Ref) values[index] = EmptyValues.Create(machine.Meter, _factories[index]);
             if (!values[index].IsBound) return default;
         }
-        slots.Set(machine.Meter, instance, values);
+        slots.Set(machine, instance, values);
         return _finish.IsNone ? Value.None : machine.Call(_finish, instance);
     }
 
     /// <summary><c>replace_fields(instance, changes)</c>: <c>dataclasses.replace</c> for a class whose constructor is the generated one.</summary>
     /// <returns>The new instance, or None if the class or the changes need the general path.</returns>
+    [Bounded("There are no more changes than fields, which FieldSlots limits.")]
     public static Value Replace(ref NativeCall call)
     {
         var changes = call.Object<DictObject>(1);

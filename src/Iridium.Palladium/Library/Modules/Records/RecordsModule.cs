@@ -31,6 +31,7 @@ internal static class RecordsModule
     };
 
     /// <summary>Returns the names and values of an object's attributes, or None if its class has a say in how it is copied.</summary>
+    [Prepaid("It charges for the three tuples.")]
     private static Value PlainState(ref NativeCall call)
     {
         if (call[0].Ref is not InstanceObject { Shape.IsOpen: false, Payload.IsBound: false, Class.IsBuiltIn: false } instance) return Value.None;
@@ -88,11 +89,11 @@ internal static class RecordsModule
         foreach (Value name in names)
             if (!PlainAttributes.CanSet(call.Machine, instance.Class, name.String!, isRaw: call[3].Bits != 0)) return false;
         for (int index = 0; index < names.Length; index++)
-            instance.SetAttribute(call.Meter, names[index].String!, values[index]);
+            instance.SetComputedAttribute(call.Machine, names[index].String!, values[index]);
         return true;
     }
 
-    private static void CheckNames(Meter meter, ReadOnlySpan<Value> names)
+    public static void CheckNames(Meter meter, ReadOnlySpan<Value> names)
     {
         meter.Loop(names.Length);
         foreach (Value name in names)

@@ -17,6 +17,14 @@ internal enum CharacterClass : byte
 /// </summary>
 internal static class Characters
 {
+    /// <summary>A new set examines each of the first 256 characters at no charge, so that has to be quick.</summary>
+    private static readonly (int Lower, int Upper, int Folded)[] Latin =
+        [.. Enumerable.Range(0, 256).Select(code => (ToLower(code), ToUpper(code), Fold(code)))];
+
+    /// <summary>The results of <see cref="ToLower"/>, <see cref="ToUpper"/> and <see cref="Fold"/>.</summary>
+    public static (int Lower, int Upper, int Folded) CasesOf(int code) =>
+        code < Latin.Length ? Latin[code] : (ToLower(code), ToUpper(code), Fold(code));
+
     public static bool Is(CharacterClass wanted, int code, bool asciiOnly) => wanted switch
     {
         CharacterClass.Digit => asciiOnly || code < 128 ? code is >= '0' and <= '9' : IsDigit(code),

@@ -1,3 +1,5 @@
+using Iridium.Vm.Values;
+
 namespace Iridium.Palladium.Library.Modules.Regex;
 
 /// <summary>A member of a character set: a range, or a class such as <c>\d</c> or <c>\D</c>.</summary>
@@ -32,6 +34,7 @@ internal sealed class CharacterSet
     private readonly bool _ignoresCase;
     private readonly bool _asciiOnly;
 
+    [ChargedByCaller("The weight of the pattern; see PatternObject.Compile.")]
     public CharacterSet(CharacterRange[] ranges, bool isNegated, bool ignoresCase, bool asciiOnly)
     {
         _isNegated = isNegated;
@@ -42,11 +45,15 @@ internal sealed class CharacterSet
     }
 
     /// <summary>Creates the union of several single-character nodes.</summary>
+    [ChargedByCaller("The weight of the pattern; see PatternObject.Compile.")]
     public CharacterSet(IReadOnlyCollection<RegexNode> nodes)
     {
         Add([.. nodes.OfType<RegexNode.Character>().Select(node => new CharacterRange(node.Code, node.Code))]);
         _parts = [.. nodes.OfType<RegexNode.OneOf>().Select(node => node.Set)];
     }
+
+    /// <summary>The most steps that a union needs to fill its cache in a scan of that length. A price cannot depend on what is cached.</summary>
+    public int StepsToFill(int length) => (Math.Min(length, 256) >> 2) * (_parts.Length >> 2);
 
     public bool Contains(int code)
     {
@@ -56,12 +63,17 @@ internal sealed class CharacterSet
     }
 
     /// <summary>Like <see cref="Contains(int)"/>, but charges for a character whose result is not cached.</summary>
-    public bool Contains(int code, ref long steps)
+    public bool Contains(int code, Meter meter, ref long steps) => code < 256 ? Contains(code) : Search(code, meter, ref steps);
+
+    [Bounded("It is one search, which it deducts from the steps.")]
+    private bool Search(int code, Meter meter, ref long steps)
     {
-        if (code >= 256) steps -= (_ignoresCase ? 4 : 1) + 4 * _parts.Length + _classes.Count / 2;
-        return Contains(code);
+        steps -= (_ignoresCase ? 4 : 1) + 4 * _parts.Length + _classes.Count / 2;
+        RegexMatcher.ChargeOverdraft(meter, ref steps);
+        return Search(code);
     }
 
+    [ChargedByCaller("The weight of the pattern; see PatternObject.Compile.")]
     private void Add(CharacterRange[] ranges)
     {
         Array.Sort(ranges, static (left, right) => left.Low.CompareTo(right.Low));
@@ -76,6 +88,7 @@ internal sealed class CharacterSet
         }
     }
 
+    [ChargedByCaller("The weight of the pattern; see PatternObject.Compile.")]
     private static int[] FoldShort(CharacterRange[] ranges)
     {
         List<int> folded = [];
@@ -101,12 +114,17 @@ internal sealed class CharacterSet
         if (!found && _ignoresCase)
         {
             if (_asciiOnly) found = (code | 0x20) is >= 'a' and <= 'z' && Find(code ^ 0x20);
-            else found = Find(Characters.ToLower(code)) || Find(Characters.ToUpper(code))
-                || FindFolded(Characters.Fold(code)) || Find(Characters.ToUpper(Characters.Fold(code)));
+            else
+            {
+                (int lower, int upper, int folded) = Characters.CasesOf(code);
+                found = lower != code && Find(lower) || upper != code && Find(upper)
+                    || FindFolded(folded) || folded != code && Find(Characters.ToUpper(folded));
+            }
         }
         return found != _isNegated;
     }
 
+    [Bounded("There are six classes, and RegexStartFinder collects at most 21 parts.")]
     private bool Find(int code)
     {
         if (IsInRange(code)) return true;
@@ -117,8 +135,10 @@ internal sealed class CharacterSet
         return false;
     }
 
+    [Bounded("It is a binary search.")]
     private bool FindFolded(int folded) => IsInRange(folded) || Array.BinarySearch(_folded, folded) >= 0;
 
+    [Bounded("It is a binary search.")]
     private bool IsInRange(int code)
     {
         for (int first = 0, end = _ranges.Count; first < end;)

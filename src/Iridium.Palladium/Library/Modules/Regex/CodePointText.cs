@@ -5,8 +5,6 @@ namespace Iridium.Palladium.Library.Modules.Regex;
 /// <summary>Converts between strings and sequences of code points.</summary>
 internal static class CodePointText
 {
-    public static bool HasSurrogates(string text) => text.AsSpan().IndexOfAnyInRange('\uD800', '\uDFFF') >= 0;
-
     public static int[] ToCodes(string text) => ToCodes(Meter.Unlimited(), text);
 
     public static int[] ToCodes(Meter meter, string text)

@@ -29,7 +29,7 @@ internal static class MatchMembers
 
     private static MatchObject Self(ref NativeCall call) => call.Object<MatchObject>(0);
 
-    private static MatchObject WithAllGroups(ref NativeCall call)
+    private static MatchObject ChargeForAllGroups(ref NativeCall call)
     {
         call.Meter.WorkInBulk(Self(ref call).Groups + Self(ref call).Pattern.Length / 32);
         return Self(ref call);
@@ -59,7 +59,7 @@ internal static class MatchMembers
 
     private static Value Groups(ref NativeCall call)
     {
-        MatchObject match = WithAllGroups(ref call);
+        MatchObject match = ChargeForAllGroups(ref call);
         Value[] texts = call.Meter.NewArray<Value>(match.Groups);
         for (int index = 0; index < texts.Length; index++)
             texts[index] = match.Group(call.Meter, index + 1) is { IsBound: true } text ? text : call[1];
@@ -68,7 +68,7 @@ internal static class MatchMembers
 
     private static Value GroupDict(ref NativeCall call)
     {
-        MatchObject match = WithAllGroups(ref call);
+        MatchObject match = ChargeForAllGroups(ref call);
         var result = new DictObject(call.Meter);
         result.Reserve(call.Meter, match.Pattern.Program.Names.Count);
         foreach ((string name, int number) in match.Pattern.Program.Names)
@@ -94,16 +94,17 @@ internal static class MatchMembers
 
     private static Value Span(MatchObject match, int group) => new TupleObject(match.Start(group), match.End(group));
 
+    [Prepaid("Each group is charged for a tuple with one item to spare.")]
     private static Value Registers(ref NativeCall call)
     {
-        MatchObject match = WithAllGroups(ref call);
+        MatchObject match = ChargeForAllGroups(ref call);
         call.Meter.Take((match.Groups + 1) * TupleObject.BytesFor(3));
         return new TupleObject([.. Enumerable.Range(0, match.Groups + 1).Select(group => Span(match, group))]);
     }
 
     private static Value LastGroup(ref NativeCall call)
     {
-        MatchObject match = WithAllGroups(ref call);
+        MatchObject match = ChargeForAllGroups(ref call);
         foreach ((string name, int number) in match.Pattern.Program.Names)
             if (number == match.LastGroup) return name;
         return Value.None;

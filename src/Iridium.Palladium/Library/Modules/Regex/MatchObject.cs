@@ -78,6 +78,7 @@ internal sealed class MatchObject : LibraryObject
         return plain.Ref is string name && Pattern.Program.Names.TryGetValue(name, out int number) ? number : -1;
     }
 
+    [Bounded("It shows at most 200 characters of the match.")]
     public string Describe(Meter meter)
     {
         Value match = Subject.Slice(meter, Start(0), Math.Min(End(0), Start(0) + 200));

@@ -1,3 +1,4 @@
+using System.Numerics;
 using System.Runtime.InteropServices;
 using Iridium.Vm.Values;
 
@@ -53,20 +54,30 @@ internal sealed class MatchState
 
     public long Bytes => 120 + 4L * (Registers.Length + Stack.Length);
 
-    /// <remarks>The caller charges for the registers, whether or not a spare state had them.</remarks>
+    [ChargedByCaller("The registers, whether or not a spare state had them.")]
     public void Begin(RegexProgram program, int start)
     {
         if (Registers.Length != program.Registers) Registers = new int[program.Registers];
-        Start = start;
-        IsInProgress = false;
+        Restart(start);
     }
 
+    public void Restart(int start) => (Start, Depth, IsInProgress) = (start, 0, false);
+
+    /// <summary>A snapshot omits the capacity of the stack, so a state that is kept gets the capacity that a restored one has.</summary>
+    public MatchState Trim(Meter meter)
+    {
+        if (Stack.Length > CapacityFor(Depth)) Stack = meter.ScratchCopy<int>(Stack.AsSpan(0, CapacityFor(Depth)));
+        return this;
+    }
+
+    [ChargedByCaller("The size of the state.")]
     public byte[] ToBytes()
     {
         int[] numbers = [Start, Position, Instruction, IsInProgress ? 1 : 0, Forbidden, Registers.Length, .. Registers, .. Stack.AsSpan(0, Depth)];
         return [.. MemoryMarshal.AsBytes(numbers.AsSpan())];
     }
 
+    [ChargedByCaller("The size of the state.")]
     public static MatchState FromBytes(byte[] bytes)
     {
         ReadOnlySpan<int> numbers = MemoryMarshal.Cast<byte, int>(bytes);
@@ -77,9 +88,7 @@ internal sealed class MatchState
             Start = numbers[0], Position = numbers[1], Instruction = numbers[2], IsInProgress = numbers[3] != 0,
             Forbidden = numbers[4], Registers = registers, Depth = stack.Length,
         };
-        int length = FreeStack;
-        while (length < stack.Length) length *= 2;
-        state.Stack = new int[length];
+        state.Stack = new int[CapacityFor(stack.Length)];
         stack.CopyTo(state.Stack);
         return state;
     }
@@ -88,4 +97,6 @@ internal sealed class MatchState
     {
         meter.Grow(ref Stack, 2L * Stack.Length);
     }
+
+    private static int CapacityFor(int depth) => FreeStack * (int)BitOperations.RoundUpToPowerOf2((uint)((depth - 1) / FreeStack + 1));
 }

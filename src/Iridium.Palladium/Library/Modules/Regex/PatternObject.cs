@@ -43,10 +43,12 @@ internal sealed class PatternObject : LibraryObject
 
     public bool IsString => PlainData.Unwrap(_source).Ref is string;
 
+    [Amortized("It compiles only once after a restore, and the creation of the pattern paid for that.")]
     public RegexProgram Program => _program ??= Compile(_source, (RegexFlags)_flags);
 
     public int Length => SourceLength(_source);
 
+    [Bounded("Counting the pattern is charged as 100 bytes for each character that this scans.")]
     public override long Bytes => BytesFor(WeightOf(_source, (RegexFlags)_flags));
 
     /// <summary>The most that a compiled pattern of that weight takes.</summary>
@@ -55,11 +57,14 @@ internal sealed class PatternObject : LibraryObject
     /// <summary>Charges as if the pattern were compiled now. The cache is shared by all programs, so no price may depend on it.</summary>
     public static RegexProgram Compile(Meter meter, Value source, RegexFlags flags)
     {
+        // Weighing the pattern is work too, so a part of its price is paid first.
+        int length = SourceLength(source);
+        meter.Work(length);
         long weight = WeightOf(source, flags);
-        meter.Work(20 + (weight > MaxKeptWeight ? 20L * weight : 2 * weight));
+        meter.Work(20 + (weight > MaxKeptWeight ? 20L * weight : 2 * weight) - length);
         meter.Reserve(BytesFor(weight));
         // An error leaves a few frames of the parser for each open group.
-        meter.Reach(Math.Min(SourceLength(source), 900));
+        meter.Reach(Math.Min(length, 900));
         return Compile(source, flags);
     }
 
@@ -95,6 +100,7 @@ internal sealed class PatternObject : LibraryObject
     }
 
     /// <summary>Formats as <c>re.compile('a+', re.IGNORECASE)</c>.</summary>
+    [Bounded("Literals.Of truncates the pattern.")]
     public string Describe(Meter meter)
     {
         Value source = PlainData.Unwrap(_source);
@@ -116,6 +122,7 @@ internal sealed class PatternObject : LibraryObject
         PlainData.Unwrap(source).Ref is string text ? text.Length : PlainData.Bytes(PlainData.Unwrap(source)).Length;
 
     /// <summary>The length, plus three for each letter that may become a character set of its own because its case is ignored.</summary>
+    [ChargedByCaller("The length of the pattern.")]
     private static long WeightOf(Value source, RegexFlags flags)
     {
         const int AsciiLetters = 52;
@@ -125,6 +132,7 @@ internal sealed class PatternObject : LibraryObject
             : length + 3L * (System.Text.Ascii.IsValid(text) ? Math.Min(length, AsciiLetters) : length);
     }
 
+    [ChargedByCaller("The length of the pattern.")]
     private static bool HasInlineIgnoreCase(ReadOnlySpan<char> text)
     {
         while (text.IndexOf("(?") is >= 0 and var start)
@@ -132,6 +140,7 @@ internal sealed class PatternObject : LibraryObject
         return false;
     }
 
+    [ChargedByCaller("The weight of the pattern.")]
     private static RegexProgram Compile(Value source, RegexFlags flags)
     {
         Value plain = PlainData.Unwrap(source);

@@ -1,6 +1,10 @@
+using System.Runtime.CompilerServices;
+using Iridium.Vm.Values;
+
 namespace Iridium.Palladium.Library.Modules.Regex;
 
 /// <summary>Turns a parsed pattern into instructions.</summary>
+[ChargedByCaller("The weight of the pattern; see PatternObject.Compile.")]
 internal sealed class RegexCompiler
 {
     private readonly List<int> _code = [];
@@ -32,6 +36,7 @@ internal sealed class RegexCompiler
     /// <param name="next">The following node in the same sequence, or null.</param>
     private void Add(RegexNode node, RegexNode? next = null)
     {
+        RuntimeHelpers.EnsureSufficientExecutionStack();
         switch (node)
         {
             case RegexNode.Character or RegexNode.AnyBut or RegexNode.AnyCharacter or RegexNode.OneOf:

@@ -20,6 +20,7 @@ internal static class RegexError
     /// <param name="pattern">The <c>str</c> or <c>bytes</c>.</param>
     /// <param name="codes">The pattern's characters.</param>
     /// <param name="position">The position, or -1 for the whole pattern.</param>
+    [ChargedByCaller("The lengths of the message and the pattern.")]
     public static ProgramError At(string message, Value pattern, ReadOnlySpan<int> codes, int position)
     {
         string text = message;
@@ -50,7 +51,7 @@ internal static class RegexError
         TupleObject arguments = call.Object<TupleObject>(1);
         var error = new ExceptionObject(call.Object<ClassObject>(0)) { Arguments = arguments };
         return !error.Class.IsBuiltIn ? error
-            : call.Machine.CallWith(Table.Members["__init__"], call.Object<DictObject>(2), [error, .. arguments.Items]);
+            : call.Machine.CallWith(Table.Members["__init__"], call.Object<DictObject>(2), call.Meter.Concat<Value>([error], arguments.Items));
     }
 
     private static Value Initialize(ref NativeCall call)

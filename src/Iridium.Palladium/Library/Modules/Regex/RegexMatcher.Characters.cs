@@ -1,11 +1,12 @@
 using System.Numerics;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Regex;
 
 /// <summary>Single characters and runs of them.</summary>
 internal static partial class RegexMatcher
 {
-    private static bool Matches<T>(RegexProgram program, T unit, int operation, int operand, ref long steps)
+    private static bool Matches<T>(RegexProgram program, T unit, int operation, int operand, Meter meter, ref long steps)
         where T : unmanaged, IBinaryInteger<T>
     {
         int code = int.CreateTruncating(unit);
@@ -15,7 +16,7 @@ internal static partial class RegexMatcher
             RegexOperation.AnyBut => code != operand,
             RegexOperation.AnyInLine => code != '\n',
             RegexOperation.Any => true,
-            _ => program.Sets[operand].Contains(code, ref steps),
+            _ => program.Sets[operand].Contains(code, meter, ref steps),
         };
     }
 
@@ -29,7 +30,7 @@ internal static partial class RegexMatcher
     }
 
     /// <summary>How many characters in a row match, up to a limit.</summary>
-    private static int Count<T>(RegexProgram program, ReadOnlySpan<T> text, int limit, int operation, int operand, ref long steps)
+    private static int Count<T>(RegexProgram program, ReadOnlySpan<T> text, int limit, int operation, int operand, Meter meter, ref long steps)
         where T : unmanaged, IBinaryInteger<T>
     {
         if (text.Length > limit) text = text[..limit];
@@ -52,7 +53,7 @@ internal static partial class RegexMatcher
                 break;
             default:
                 CharacterSet set = program.Sets[operand];
-                while (count < text.Length && set.Contains(int.CreateTruncating(text[count]), ref steps)) count++;
+                while (count < text.Length && set.Contains(int.CreateTruncating(text[count]), meter, ref steps)) count++;
                 break;
         }
         return count < 0 ? text.Length : count;
@@ -72,7 +73,7 @@ internal static partial class RegexMatcher
 
     /// <summary>In a lazy run, advances to the first position followed by the required next character.</summary>
     private static bool Continue<T>(
-        RegexProgram program, ReadOnlySpan<T> text, ref int position, int limit, int at, ref long steps)
+        RegexProgram program, ReadOnlySpan<T> text, ref int position, int limit, int at, Meter meter, ref long steps)
         where T : unmanaged, IBinaryInteger<T>
     {
         int[] code = program.Code;
@@ -81,7 +82,7 @@ internal static partial class RegexMatcher
         int from = position;
         while (position < text.Length && int.CreateTruncating(text[position]) != next)
         {
-            if (position >= limit || !Matches(program, text[position], code[at + 4], code[at + 5], ref steps)) break;
+            if (position >= limit || !Matches(program, text[position], code[at + 4], code[at + 5], meter, ref steps)) break;
             position++;
         }
         steps -= (position - from) >> 2;

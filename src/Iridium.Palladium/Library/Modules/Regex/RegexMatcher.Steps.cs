@@ -61,7 +61,7 @@ internal static partial class RegexMatcher
                 Undo(state, registers[register]);
                 return false;
             case RegexOperation.SameAsGroup or RegexOperation.SameAsGroupInAnyCase:
-                return MatchesBackreference(text, registers, code, ref position, ref at, ref steps);
+                return MatchesBackreference(text, registers, code, meter, ref position, ref at, ref steps);
             case RegexOperation.IfGroup:
                 at = registers[2 * register + 1] >= 0 ? at + 3 : code[at + 2];
                 return true;
@@ -127,7 +127,7 @@ internal static partial class RegexMatcher
 
     /// <summary>Matches a backreference.</summary>
     private static bool MatchesBackreference<T>(
-        ReadOnlySpan<T> text, int[] registers, int[] code, ref int position, ref int at, ref long steps)
+        ReadOnlySpan<T> text, int[] registers, int[] code, Meter meter, ref int position, ref int at, ref long steps)
         where T : unmanaged, IBinaryInteger<T>
     {
         int group = code[at + 1];
@@ -146,6 +146,7 @@ internal static partial class RegexMatcher
         {
             bool asciiOnly = code[at + 2] != 0;
             steps -= length;
+            ChargeOverdraft(meter, ref steps);
             for (int index = 0; index < length; index++)
             {
                 if (!IsSame(int.CreateTruncating(wanted[index]), int.CreateTruncating(given[index]), asciiOnly))

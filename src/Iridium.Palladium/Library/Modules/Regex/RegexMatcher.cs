@@ -34,8 +34,21 @@ internal enum MatchOutcome : byte
 /// Strings are 16-bit units, or 32-bit code points if they contain any beyond that range. Bytes are matched directly.
 /// .NET generates specialized code for each element type.
 /// </remarks>
+[ChargedByCaller("The steps that it deducts from the budget.")]
 internal static partial class RegexMatcher
 {
+    private const int MaxOverdraft = 50_000;
+
+    /// <summary>
+    /// A scan cannot be suspended, so one that is slow for each character pays as it goes. The budget stays used up.
+    /// </summary>
+    public static void ChargeOverdraft(Meter meter, ref long steps)
+    {
+        if (steps >= -MaxOverdraft) return;
+        meter.Work(-1 - steps);
+        steps = -1;
+    }
+
     /// <summary>Starts or resumes a search.</summary>
     /// <param name="program">The compiled pattern.</param>
     /// <param name="text">The input, up to the last position that a match can reach.</param>
@@ -43,7 +56,7 @@ internal static partial class RegexMatcher
     /// A state initialized by <see cref="MatchState.Begin"/>. After a match, its registers hold the groups.
     /// </param>
     /// <param name="kind">How the match is anchored.</param>
-    /// <param name="meter">The meter to charge for the stack.</param>
+    /// <param name="meter">The meter to charge for the stack, and for steps far beyond the budget.</param>
     /// <param name="steps">The step budget, reduced by the steps taken.</param>
     public static MatchOutcome Search<T>(
         RegexProgram program, ReadOnlySpan<T> text, MatchState state, MatchKind kind, Meter meter, ref long steps)
@@ -54,7 +67,7 @@ internal static partial class RegexMatcher
             if (!state.IsInProgress)
             {
                 if (steps < 0) return MatchOutcome.Suspended;
-                if (kind == MatchKind.Anywhere && !Skip(program, text, state, ref steps)) return MatchOutcome.Failed;
+                if (kind == MatchKind.Anywhere && !Skip(program, text, state, meter, ref steps)) return MatchOutcome.Failed;
                 steps -= program.Registers >> 6;
                 state.Registers.AsSpan().Fill(-1);
                 state.Depth = 0;
@@ -77,7 +90,7 @@ internal static partial class RegexMatcher
 
     /// <summary>Advances to the next position where a match can start.</summary>
     /// <returns>False if there is none.</returns>
-    private static bool Skip<T>(RegexProgram program, ReadOnlySpan<T> text, MatchState state, ref long steps)
+    private static bool Skip<T>(RegexProgram program, ReadOnlySpan<T> text, MatchState state, Meter meter, ref long steps)
         where T : unmanaged, IBinaryInteger<T>
     {
         RegexStart start = program.Start;
@@ -92,8 +105,8 @@ internal static partial class RegexMatcher
         }
         if (start.First is not { } first) return true;
         int index = from;
-        while (index < text.Length && !first.Contains(int.CreateTruncating(text[index]), ref steps)) index++;
-        steps -= (index - from) >> 2;
+        while (index < text.Length && !first.Contains(int.CreateTruncating(text[index]), meter, ref steps)) index++;
+        steps -= ((index - from) >> 2) + first.StepsToFill(index - from);
         state.Start = index;
         return index < text.Length;
     }
@@ -124,12 +137,12 @@ internal static partial class RegexMatcher
                     continue;
                 case RegexOperation.OneOf:
                     if ((uint)position >= (uint)text.Length
-                        || !program.Sets[code[at + 1]].Contains(int.CreateTruncating(text[position]), ref steps)) goto Fail;
+                        || !program.Sets[code[at + 1]].Contains(int.CreateTruncating(text[position]), meter, ref steps)) goto Fail;
                     position++;
                     at += 2;
                     continue;
                 case RegexOperation.AnyBut or RegexOperation.AnyInLine or RegexOperation.Any:
-                    if (position >= text.Length || !Matches(program, text[position], code[at], code[at + 1], ref steps)) goto Fail;
+                    if (position >= text.Length || !Matches(program, text[position], code[at], code[at + 1], meter, ref steps)) goto Fail;
                     position++;
                     at += 2;
                     continue;
@@ -142,10 +155,10 @@ internal static partial class RegexMatcher
                     continue;
                 case RegexOperation.GreedyRun or RegexOperation.PossessiveRun:
                     if (steps < 0) goto Suspend;
-                    int least = position + code[at + 1];
-                    int max = position + Count(program, text[position..], code[at + 2], code[at + 4], code[at + 5], ref steps);
+                    int max = position + Count(program, text[position..], code[at + 2], code[at + 4], code[at + 5], meter, ref steps);
                     steps -= 1 + ((max - position) >> 3);
-                    if (max < least) goto Fail;
+                    if (max - position < code[at + 1]) goto Fail;
+                    int least = position + code[at + 1];
                     position = max;
                     if (max > least && code[at] == (int)RegexOperation.GreedyRun)
                     {
@@ -159,11 +172,11 @@ internal static partial class RegexMatcher
                     int limit = (int)Math.Min((long)position + code[at + 2], text.Length);
                     int needed = code[at + 1];
                     steps -= Math.Min(needed, text.Length - position) >> 3;
-                    if (needed > 0 && Count(program, text[position..], needed, code[at + 4], code[at + 5], ref steps) < needed)
+                    if (needed > 0 && Count(program, text[position..], needed, code[at + 4], code[at + 5], meter, ref steps) < needed)
                         goto Fail;
                     steps--;
                     position += needed;
-                    if (!Continue(program, text, ref position, limit, at, ref steps)) goto Fail;
+                    if (!Continue(program, text, ref position, limit, at, meter, ref steps)) goto Fail;
                     if (position < limit) Push(state, meter, at, position, limit);
                     at += 6;
                     continue;
@@ -236,8 +249,8 @@ internal static partial class RegexMatcher
                 }
                 else
                 {
-                    if (!Matches(program, text[place++], code[target + 4], code[target + 5], ref steps)
-                        || !Continue(program, text, ref place, last, target, ref steps)) continue;
+                    if (!Matches(program, text[place++], code[target + 4], code[target + 5], meter, ref steps)
+                        || !Continue(program, text, ref place, last, target, meter, ref steps)) continue;
                     if (place < last) Push(state, meter, target, place, last);
                 }
                 position = place;

@@ -175,7 +175,7 @@ internal sealed partial class RegexParser
             if (!int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out number))
                 throw Error("invalid group reference " + name, name.Length + 1);
             if (number == 0) throw Error("bad group number", name.Length + 1);
-            _laterGroups.TryAdd(number, _position - name.Length - 1);
+            _laterGroups.Add((number, _position - name.Length - 1));
         }
         CheckLookbehind(number);
         if (++_depth > MaxDepth)

@@ -1,10 +1,12 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Regex;
 
 /// <summary>Parses a pattern in Python's syntax. Errors have CPython's messages and positions.</summary>
+[ChargedByCaller("The weight of the pattern; see PatternObject.Compile.")]
 internal sealed partial class RegexParser
 {
     /// <summary>The maximum nesting of groups. The parser and the compiler recurse for each level.</summary>
@@ -17,7 +19,10 @@ internal sealed partial class RegexParser
     private readonly bool _isString;
     private readonly Dictionary<string, int> _names = [];
     private readonly List<RegexNode?> _groups = [null];
-    private readonly Dictionary<int, int> _laterGroups = [];
+
+    /// <summary>References that can be checked only at the end. In a dictionary, a pattern could make their numbers collide.</summary>
+    private readonly List<(int Group, int Position)> _laterGroups = [];
+
     /// <summary>A set takes hundreds of bytes, so those that one or two characters of a pattern stand for are shared.</summary>
     private readonly Dictionary<(CharacterRange Range, bool IgnoresCase, bool AsciiOnly), RegexNode> _simpleSets = [];
 
@@ -106,6 +111,7 @@ internal sealed partial class RegexParser
 
     private RegexNode ParseSequence(ref RegexFlags flags, bool isFirst)
     {
+        RuntimeHelpers.EnsureSufficientExecutionStack();
         var parts = new List<RegexNode>();
         while (Next is not (End or '|' or ')'))
         {

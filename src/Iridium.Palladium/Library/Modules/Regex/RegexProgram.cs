@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Regex;
 
@@ -8,6 +9,7 @@ internal sealed class RegexProgram
     private readonly char[] _prefixCharacters;
     private readonly byte[] _prefixBytes;
 
+    [ChargedByCaller("The weight of the pattern; see PatternObject.Compile.")]
     public RegexProgram(ParsedPattern pattern, int[] code, CharacterSet[] sets, int registers, RegexStart start)
     {
         Groups = pattern.Groups;

@@ -1,6 +1,9 @@
+using Iridium.Vm.Values;
+
 namespace Iridium.Palladium.Library.Modules.Regex;
 
 /// <summary>Determines how every match of a pattern must start.</summary>
+[ChargedByCaller("The weight of the pattern; see PatternObject.Compile.")]
 internal static class RegexStartFinder
 {
     /// <summary>The prefix search is charged only by the length of the input, so the prefix must be short.</summary>

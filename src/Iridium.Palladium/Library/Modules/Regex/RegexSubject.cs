@@ -31,6 +31,7 @@ internal sealed class RegexSubject
     public int[]? Decode(ValueMachine machine) =>
         _text is null || machine.Meter.CodePoints.IsSimple(_text) ? null : DecodedSubject.CodesOf(machine, _text);
 
+    [Bounded("The budget of steps suspends it, and callers charge for those that it took.")]
     public MatchOutcome Search(RegexProgram program, MatchState state, MatchKind kind, int[]? codes, int end, Meter meter, ref long steps)
     {
         if (codes is not null) return RegexMatcher.Search<int>(program, codes.AsSpan(0, end), state, kind, meter, ref steps);
@@ -54,7 +55,12 @@ internal sealed class RegexSubject
     public void AppendTo(ref TextBuffer result, int start, int end)
     {
         if (_text is not null) result.Append(TextBetween(result.Meter, start, end));
-        else Encoding.Latin1.GetChars(BytesBetween(start, end), result.Reserve(BytesBetween(start, end).Length));
+        else
+        {
+            ReadOnlySpan<byte> bytes = BytesBetween(start, end);
+            result.Meter.Scan<byte>(bytes.Length);
+            Encoding.Latin1.GetChars(bytes, result.Reserve(bytes.Length));
+        }
     }
 
     /// <summary>Returns the buffer's contents as the subject's type: a string or bytes.</summary>

@@ -121,7 +121,7 @@ internal sealed class RegexTask : NativeIterator
             if (outcome == MatchOutcome.Suspended)
             {
                 call.Work(StepsPerSlice - steps);
-                _state = state;
+                _state = state.Trim(meter);
                 return call.Call(Continue, this);
             }
             // A match can take no steps at all, so charge for each after the first few.
@@ -131,7 +131,7 @@ internal sealed class RegexTask : NativeIterator
             if (result.IsBound || outcome == MatchOutcome.Failed)
             {
                 call.Work(StepsPerSlice - steps);
-                if (_kind == (int)RegexTaskKind.Each) _state = state;
+                if (_kind == (int)RegexTaskKind.Each) _state = state.Trim(meter);
                 else MatchState.Return(state);
                 return result;
             }
@@ -195,6 +195,7 @@ internal sealed class RegexTask : NativeIterator
                 List(meter).Add(meter, MatchedStrings(meter, program, marks));
                 break;
             case RegexTaskKind.Between:
+                meter.WorkInBulk(program.Groups);
                 ListObject list = List(meter);
                 list.Add(meter, _subject!.Slice(meter, _copied, start));
                 for (int group = 1; group <= program.Groups; group++)
@@ -207,7 +208,7 @@ internal sealed class RegexTask : NativeIterator
         _copied = end;
         // The next match may begin where this one ended, but a second empty one there would be the same again.
         state.Forbidden = end == start ? end : -1;
-        state.Begin(program, end);
+        state.Restart(end);
         return result;
     }
 

@@ -37,6 +37,7 @@ internal sealed class SubstitutionTemplate
     }
 
     /// <summary>A template is parsed for every call, and most have no escapes but <c>\1</c> to <c>\9</c>. Returns null for any other.</summary>
+    [Bounded("The template has at most MaxLength characters.")]
     private static Value[]? ParseSimple(Meter meter, string text, int groups)
     {
         const int MaxLength = 64;
@@ -58,6 +59,7 @@ internal sealed class SubstitutionTemplate
 
     private int Next => _position < _codes.Length ? _codes[_position] : -1;
 
+    [ChargedByCaller("The length of the template.")]
     private Value[] Parse()
     {
         while (_position < _codes.Length)
@@ -72,6 +74,7 @@ internal sealed class SubstitutionTemplate
         return _parts.ToArray();
     }
 
+    [ChargedByCaller("The length of the template.")]
     private void ParseEscape(int code)
     {
         switch (code)
@@ -96,6 +99,7 @@ internal sealed class SubstitutionTemplate
         }
     }
 
+    [ChargedByCaller("The length of the template.")]
     private void ParseNamed()
     {
         if (Next != '<') throw Error("missing <", 0);
@@ -123,6 +127,7 @@ internal sealed class SubstitutionTemplate
         AddGroup(number, name.Length + 1);
     }
 
+    [ChargedByCaller("The length of the template.")]
     private void ParseNumbered(int code)
     {
         int number = code - '0';
@@ -145,6 +150,7 @@ internal sealed class SubstitutionTemplate
         AddGroup(number, length);
     }
 
+    [Bounded("It reads at most three digits.")]
     private int ReadOctal(int digits)
     {
         int value = 0;
@@ -152,6 +158,7 @@ internal sealed class SubstitutionTemplate
         return value;
     }
 
+    [ChargedByCaller("The length of the template.")]
     private void AddGroup(int number, int back)
     {
         if (number > _program.Groups) throw Error($"invalid group reference {number}", back);
@@ -165,5 +172,6 @@ internal sealed class SubstitutionTemplate
         _text.Truncate(0);
     }
 
+    [ChargedByCaller("The length of the template.")]
     private ProgramError Error(string message, int back) => RegexError.At(message, _source, _codes, _position - back);
 }

@@ -6,11 +6,12 @@ namespace Iridium.Palladium.Library.Modules.Text;
 internal static class HtmlModule
 {
     private static readonly Lazy<Dictionary<string, string>> Entities = new(ReadEntities);
+    private static readonly Lazy<string> Names = new(() => string.Join(' ', Entities.Value.Keys.Order(StringComparer.Ordinal)));
 
     public static NativeModule Module { get; } = new("_html", new MemberTable
     {
         { "entity", "name, /", Entity },
-        { "names", "", static (ref call) => call.NewString(string.Join(' ', Entities.Value.Keys.Order(StringComparer.Ordinal))) },
+        { "names", "", static (ref call) => call.Meter.CopyString(Names.Value) },
     });
 
     /// <summary>
@@ -22,6 +23,7 @@ internal static class HtmlModule
     /// <summary>
     /// Reads the entity names of the HTML standard. Each word in the file has code points followed by their names.
     /// </summary>
+    [Bounded("It builds a static table.")]
     private static Dictionary<string, string> ReadEntities()
     {
         using var file = new StreamReader(typeof(HtmlModule).Assembly.GetManifestResourceStream("Entities.txt")!);

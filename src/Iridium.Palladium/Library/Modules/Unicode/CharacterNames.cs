@@ -1,4 +1,5 @@
 using System.Globalization;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Unicode;
 
@@ -22,6 +23,7 @@ internal static class CharacterNames
         new(() => Enumerable.Range(0xAC00, 0xD7A4 - 0xAC00).ToDictionary(code => Of(code)!));
 
     /// <summary>The code of a character, or -1 if there is none of that name.</summary>
+    [Bounded("It rejects names of more than MaxLength characters.")]
     public static int Find(string name)
     {
         if (name.Length > MaxLength) return -1;

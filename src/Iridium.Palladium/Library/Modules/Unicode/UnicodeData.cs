@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.IO.Compression;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Unicode;
 
@@ -7,6 +8,7 @@ namespace Iridium.Palladium.Library.Modules.Unicode;
 /// Character names, decompositions and properties that .NET lacks or has only on some machines. They are loaded on
 /// first use from a file that <c>make_data.py</c> generates.
 /// </summary>
+[Bounded("It builds static tables once, and looks up one character at a time.")]
 internal sealed class UnicodeData
 {
     private static readonly Lazy<UnicodeData> Loaded = new(() => new UnicodeData());

@@ -60,6 +60,7 @@ internal static class UnicodeModule
     private static Value Lookup(ref NativeCall call) => CharacterNames.Find(call.Name(0)) is >= 0 and var code
         ? CodePointText.ToText([code]) : call.Raise(ErrorKind.KeyError, $"undefined character name '{call.String(0)}'");
 
+    [Bounded("A decomposition has at most eighteen parts.")]
     private static Value Decomposition(ref NativeCall call)
     {
         if (!UnicodeData.Instance.Decompositions.TryGetValue(Read(ref call), out (string Tag, int[] Parts) found))

@@ -25,10 +25,11 @@ internal static partial class BytesMembers
         table.Add("removesuffix", "self, suffix, /", static (ref call) => RemoveEnd(ref call, atEnd: true));
     }
 
+    [Bounded("It builds a static table.")]
     private static void AddTest(MemberTable table, string name, Func<char, bool> isWanted)
     {
         var wanted = SearchValues.Create([.. Enumerable.Range(0, 0x80).Where(code => isWanted((char)code)).Select(code => (byte)code)]);
-        table.Add(name, "self, /", (ref call) =>
+        table.Add(name, "self, /", [Amortized("It charges afterwards for what it has read.")] (ref call) =>
         {
             ReadOnlySpan<byte> bytes = Self(ref call);
             int other = bytes.IndexOfAnyExcept(wanted);
@@ -38,6 +39,7 @@ internal static partial class BytesMembers
     }
 
     /// <summary>Whether there is a letter, and the first and the further letters of each word have the given cases.</summary>
+    [Amortized("It charges afterwards for what it has read, so at most one pass is unpaid.")]
     private static Value HasCase(ref NativeCall call, bool startsUpper, bool continuesUpper)
     {
         ReadOnlySpan<byte> bytes = Self(ref call);
@@ -80,7 +82,7 @@ internal static partial class BytesMembers
     {
         ReadOnlySpan<byte> part = Self(ref call)[range];
         if (call[0].Ref is BytesObject whole && whole.Count == part.Length) return whole;
-        byte[] bytes = Reserve(ref call, part.Length);
+        byte[] bytes = ChargeForBytes(ref call, part.Length);
         part.CopyTo(bytes);
         return Make(ref call, bytes);
     }

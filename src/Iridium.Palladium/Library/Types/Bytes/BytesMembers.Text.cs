@@ -87,7 +87,7 @@ internal static partial class BytesMembers
         {
             case string text:
                 call.Work(text.Length / 8);
-                byte[] bytes = Reserve(ref call, text.Length);
+                byte[] bytes = ChargeForBytes(ref call, text.Length);
                 for (int index = 0; index < bytes.Length; index++) bytes[index] = (byte)text[index];
                 return Make(ref call, bytes);
             case ListObject list:

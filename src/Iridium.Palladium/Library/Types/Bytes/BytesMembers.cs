@@ -59,11 +59,15 @@ internal static partial class BytesMembers
     private static Value Make(ref NativeCall call, byte[] bytes) =>
         PlainData.Unwrap(call[0]).Ref is ByteArrayObject ? new ByteArrayObject(call.Meter, bytes) : new BytesObject(bytes);
 
-    private static byte[] Reserve(ref NativeCall call, long length)
+    /// <summary>Charges for a result of that length, and returns its array.</summary>
+    private static byte[] ChargeForBytes(ref NativeCall call, long length)
     {
         call.Meter.Take(64);
         return call.Meter.NewArray<byte>(length);
     }
+
+    /// <summary>Returns the start of a new array in its place. The charge for the whole array pays for keeping it.</summary>
+    private static byte[] Shorten(Meter meter, byte[] bytes, int count) => count == bytes.Length ? bytes : meter.ScratchCopy<byte>(bytes.AsSpan(0, count));
 
     private static Value New(ref NativeCall call)
     {
@@ -96,13 +100,13 @@ internal static partial class BytesMembers
         if (BytesLike.Is(source))
         {
             bytes = PlainData.Bytes(source);
-            Reserve(ref call, 0);
+            ChargeForBytes(ref call, 0);
             return call.Memory(bytes.Length) ? true : throw ProgramErrors.Memory();
         }
         if (source.IsIntegral)
         {
             if (source.Bits < 0) throw ProgramErrors.Value("negative count");
-            bytes = Reserve(ref call, source.Bits);
+            bytes = ChargeForBytes(ref call, source.Bits);
             return true;
         }
         if (source.Ref is BigIntegerObject)
@@ -116,7 +120,10 @@ internal static partial class BytesMembers
     /// <summary>Whether a count or a list item must be converted by <c>__index__</c>.</summary>
     private static bool NeedsIndexes(ValueMachine machine, Value source)
     {
-        foreach (Value item in source.Ref is ListObject list ? list.Items : new ReadOnlySpan<Value>(in source))
+        ReadOnlySpan<Value> items = source.Ref is ListObject list ? list.Items : new ReadOnlySpan<Value>(in source);
+        // The items may never be read again, if a subclass has its own __iter__.
+        machine.Meter.Work(items.Length / 16);
+        foreach (Value item in items)
         {
             if (!item.IsIntegral) return RetriedCalls.NeedsIndex(machine, item) && machine.HasPrelude("as_index");
         }
@@ -132,7 +139,7 @@ internal static partial class BytesMembers
             return (long)bytes[SequenceItems.ResolveIndex(call[1], bytes.Length, type, type == "byte" ? "index out of range" : "bytearray index out of range")];
         SliceIndexes range = SliceIndexes.Of(slice, bytes.Length);
         if (range.Step == 1 && range.Count == bytes.Length && call[0].Ref is BytesObject) return call[0];
-        byte[] taken = Reserve(ref call, range.Count);
+        byte[] taken = ChargeForBytes(ref call, range.Count);
         if (range.Step == 1 && range.Count > 0) bytes.Slice(range.Start, range.Count).CopyTo(taken);
         else
         {
@@ -149,7 +156,7 @@ internal static partial class BytesMembers
         ReadOnlySpan<byte> left = Self(ref call);
         ReadOnlySpan<byte> right = BytesLike.Read(call[1]);
         if (call[0].Ref is BytesObject && (right.IsEmpty || left.IsEmpty && call[1].Ref is BytesObject)) return call[right.IsEmpty ? 0 : 1];
-        byte[] sum = Reserve(ref call, (long)left.Length + right.Length);
+        byte[] sum = ChargeForBytes(ref call, (long)left.Length + right.Length);
         left.CopyTo(sum);
         right.CopyTo(sum.AsSpan(left.Length));
         return Make(ref call, sum);
@@ -162,7 +169,7 @@ internal static partial class BytesMembers
         if (count == 1 && call[0].Ref is BytesObject) return call[0];
         if (count <= 0 || bytes.IsEmpty) return Make(ref call, []);
         if (count > Array.MaxLength) return call.MemoryError();
-        byte[] repeated = Reserve(ref call, bytes.Length * count);
+        byte[] repeated = ChargeForBytes(ref call, bytes.Length * count);
         Repetition.Fill(repeated, bytes);
         return Make(ref call, repeated);
     }
@@ -252,7 +259,7 @@ internal static partial class BytesMembers
     {
         string text = call.String(1);
         call.Meter.WorkInBulk(text.Length / 4);
-        byte[] bytes = Reserve(ref call, text.Length / 2 + 1);
+        byte[] bytes = ChargeForBytes(ref call, text.Length / 2);
         int count = 0;
         for (int index = 0; index < text.Length; index++)
         {
@@ -262,7 +269,7 @@ internal static partial class BytesMembers
                     (char.IsAsciiHexDigit(text[index]) ? index + 1 : index));
             bytes[count++] = byte.Parse(text.AsSpan(index++, 2), System.Globalization.NumberStyles.AllowHexSpecifier, provider: null);
         }
-        Value made = new BytesObject(bytes[..count]);
+        Value made = new BytesObject(Shorten(call.Meter, bytes, count));
         return call[0].Ref == Classes.Bytes ? made : call.Call(call[0], made);
     }
 
@@ -281,7 +288,7 @@ internal static partial class BytesMembers
                     $"sequence item {index}: expected a bytes-like object, {Classes.Of(items[index]).FullName} found");
             length += BytesLike.Read(items[index]).Length;
         }
-        byte[] joined = Reserve(ref call, length);
+        byte[] joined = ChargeForBytes(ref call, length);
         Span<byte> room = joined;
         for (int index = 0; index < items.Length; index++)
         {
@@ -304,14 +311,14 @@ internal static partial class BytesMembers
         if (!call[1].IsNone && table.Length != 256)
             return call.Raise(ErrorKind.ValueError, "translation table must be 256 characters long");
         ReadOnlySpan<byte> removed = call.Has(2) ? BytesLike.Read(call[2]) : [];
-        byte[] result = Reserve(ref call, bytes.Length);
+        byte[] result = ChargeForBytes(ref call, bytes.Length);
         call.Meter.Loop(bytes.Length + removed.Length + 16L);
         Span<bool> isRemoved = stackalloc bool[256];
         foreach (byte one in removed) isRemoved[one] = true;
         int count = 0;
         foreach (byte one in bytes)
             if (!isRemoved[one]) result[count++] = table.IsEmpty ? one : table[one];
-        return Make(ref call, result[..count]);
+        return Make(ref call, Shorten(call.Meter, result, count));
     }
 
     private static Value MakeTranslation(ref NativeCall call)
@@ -320,7 +327,7 @@ internal static partial class BytesMembers
         ReadOnlySpan<byte> to = PartAt(ref call, 1);
         if (from.Length != to.Length) return call.Raise(ErrorKind.ValueError, "maketrans arguments must have same length");
         call.Work(from.Length / 32);
-        byte[] table = Reserve(ref call, 256);
+        byte[] table = ChargeForBytes(ref call, 256);
         for (int one = 0; one < table.Length; one++) table[one] = (byte)one;
         for (int index = 0; index < from.Length; index++) table[from[index]] = to[index];
         return new BytesObject(table);

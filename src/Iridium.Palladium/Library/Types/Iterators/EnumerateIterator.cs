@@ -28,7 +28,12 @@ internal sealed class EnumerateIterator(Value source, long index) : NativeIterat
 
     public override Value Next(ref NativeCall call)
     {
-        if (!call.Machine.TryNext(_source, out Value item)) return default;
+        if (!call.Machine.TryNext(_source, out Value item))
+        {
+            // Iterators nest hundreds deep, and the end allocates nothing that would pay for each level.
+            if (_source.Ref is NativeIterator) call.Work(1);
+            return default;
+        }
         call.Meter.Take(TupleObject.BytesFor(2));
         return new TupleObject(_index++, item);
     }

@@ -14,7 +14,7 @@ internal static class LazyTypes
     public static MemberTable ReversedTable { get; } = new() { { "__new__", "cls, object, /", NewReversed } };
 
     /// <summary>Completes a <c>__new__</c> with a prelude generator that has the called type.</summary>
-    public static Value Generate(ref NativeCall call, string prelude, params ReadOnlySpan<Value> arguments) =>
+    public static Value Generate(ref NativeCall call, string prelude, [Bounded("Each caller lists them.")] params ReadOnlySpan<Value> arguments) =>
         call.Defer("generator_of_type", call[0], call.Machine.PreludeFunction(prelude), new TupleObject(arguments));
 
     /// <summary>Like <see cref="Generate"/>, but much cheaper, for two arguments whose iterable is already an iterator.</summary>

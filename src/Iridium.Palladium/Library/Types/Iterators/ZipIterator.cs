@@ -55,8 +55,12 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
         return new TupleObject(first, second);
     }
 
-    private Value End(ref NativeCall call, int ended) =>
-        _isStrict && call.Machine.Outcome == NativeOutcome.Nothing ? CheckLengths(ref call, ended) : default;
+    private Value End(ref NativeCall call, int ended)
+    {
+        // Iterators nest hundreds deep, and the end allocates nothing that would pay for each level.
+        if (_sources![ended].Ref is NativeIterator) call.Work(1);
+        return _isStrict && call.Machine.Outcome == NativeOutcome.Nothing ? CheckLengths(ref call, ended) : default;
+    }
 
     internal override bool TryTakePair(Meter meter, ref Value first, ref Value second)
     {
@@ -101,11 +105,15 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
     {
         if (ended > 0) return call.Raise(ErrorKind.ValueError, Describe(ended, "shorter"));
         for (int index = 1; index < _sources!.Length; index++)
+        {
+            if (_sources[index].Ref is NativeIterator) call.Work(1);
             if (call.Machine.TryNext(_sources[index], out _)) return call.Raise(ErrorKind.ValueError, Describe(index, "longer"));
+            if (call.Machine.Outcome != NativeOutcome.Nothing) break;
+        }
         return default;
     }
 
-    private static string Describe(int index, string what) =>
+    private static ErrorText Describe(int index, string what) =>
         $"zip() argument {index + 1} is {what} than argument{(index == 1 ? " 1" : $"s 1-{index}")}";
 
     private static Value New(ref NativeCall call)

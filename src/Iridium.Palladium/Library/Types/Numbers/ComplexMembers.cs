@@ -35,7 +35,7 @@ internal static class ComplexMembers
         return table;
     }
 
-    private static void AddOperation(MemberTable table, string name, Operation operation)
+    private static void AddOperation(MemberTable table, [Bounded("A literal.")] string name, Operation operation)
     {
         string parameters = name == "pow" ? "self, value, mod=None, /" : "self, value, /";
         table.Add($"__{name}__", parameters, (ref call) => TryComplex(call[1], out Complex other)
@@ -110,7 +110,7 @@ internal static class ComplexMembers
         double real = 0;
         if (rest[^1] is not ('j' or 'J'))
         {
-            if (!FloatMembers.TryParse(meter, rest.ToString(), out real)) return false;
+            if (!FloatMembers.TryParse(meter, rest, out real)) return false;
             number = real;
             return true;
         }
@@ -119,10 +119,10 @@ internal static class ComplexMembers
         int split = rest.Length - 1;
         while (split > 0 && !(rest[split] is '+' or '-' && rest[split - 1] is not ('e' or 'E'))) split--;
         ReadOnlySpan<char> second = rest[Math.Max(split, 0)..];
-        if (split > 0 && !FloatMembers.TryParse(meter, rest[..split].ToString(), out real)) return false;
+        if (split > 0 && !FloatMembers.TryParse(meter, rest[..split], out real)) return false;
         double imaginary = 1;
         if (second is "-") imaginary = -1;
-        else if (second is not ("" or "+") && !FloatMembers.TryParse(meter, second.ToString(), out imaginary)) return false;
+        else if (second is not ("" or "+") && !FloatMembers.TryParse(meter, second, out imaginary)) return false;
         number = new Complex(real, imaginary);
         return true;
     }

@@ -58,7 +58,8 @@ internal static class FloatMembers
         return table;
     }
 
-    private static void AddOperation(MemberTable table, string name, Operation operation, Func<double, double, int>? price = null, string? byZero = null)
+    private static void AddOperation(
+        MemberTable table, [Bounded("A literal.")] string name, Operation operation, Func<double, double, int>? price = null, string? byZero = null)
     {
         string parameters = name == "pow" ? "self, value, mod=None, /" : "self, value, /";
         table.Add($"__{name}__", parameters, (ref call) =>
@@ -117,7 +118,7 @@ internal static class FloatMembers
         BitConverter.Int64BitsToDouble(0x7FF8_0000_0000_0000 | (long)meter.NewIdentity());
 
     /// <summary>Reads a float as Python writes them, with single underscores between digits.</summary>
-    public static bool TryParse(Meter meter, string text, out double number)
+    public static bool TryParse(Meter meter, ReadOnlySpan<char> text, out double number)
     {
         meter.Work(2 + text.Length / 2);
         if (TryParsePlain(text, out number)) return true;
@@ -151,6 +152,7 @@ internal static class FloatMembers
         return true;
     }
 
+    [ChargedByCaller("The length of the text.")]
     private static bool TryParsePlain(ReadOnlySpan<char> text, out double number)
     {
         while (!text.IsEmpty && Characters.IsSpace(text[0])) text = text[1..];
@@ -193,6 +195,7 @@ internal static class FloatMembers
     }
 
     /// <summary>Rounds the exact value, not the product with a power of ten.</summary>
+    [Bounded("A float has at most 309 digits, and callers limit the places to 323.")]
     public static double RoundTo(double number, int places)
     {
         Digits digits = Digits.Fixed(number, places);
@@ -200,6 +203,7 @@ internal static class FloatMembers
             double.Parse($"{digits.Text}e{-places}", NumberStyles.AllowExponent, CultureInfo.InvariantCulture), number);
     }
 
+    [Bounded("A float has at most 1,074 fractional bits.")]
     private static Value AsRatio(ref NativeCall call)
     {
         double number = call.Float(0);

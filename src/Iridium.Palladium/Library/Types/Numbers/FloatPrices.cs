@@ -16,6 +16,9 @@ internal static class FloatPrices
 
     public static int OfAngle(double angle) => Math.Abs(angle) > 1e9 ? HugeAngle : Elementary;
 
+    /// <summary>The series of the error functions is longest just below 3, where another method takes over.</summary>
+    public static int OfError(double number) => Math.Abs(number) is > 2 and < 3 ? 2 * Special : Special;
+
     /// <summary>A remainder takes a step for each few bits by which the dividend is larger.</summary>
     public static int OfRemainder(double left, double right) =>
         (int)Math.Clamp((long)Math.ILogB(left) - Math.ILogB(right), 0, 2100) / 64;

@@ -8,6 +8,8 @@ namespace Iridium.Palladium.Library;
 /// <summary>Hexadecimal float notation, such as <c>0x1.8p+1</c>.</summary>
 internal static class HexadecimalFloat
 {
+    private const int MaxDigits = 1000;
+
     public static string Write(double number)
     {
         if (!double.IsFinite(number)) return Literals.Of(number);
@@ -37,19 +39,19 @@ internal static class HexadecimalFloat
                 throw Malformed();
             rest = rest[..mark];
         }
-        string digits = rest.ToString();
-        if (digits.IndexOf('.') is >= 0 and var point)
-        {
-            exponent -= 4 * (digits.Length - point - 1);
-            digits = digits.Remove(point, 1);
-        }
-        // The leading zero prevents the first bit from being read as a sign.
-        if (digits.Length is 0 or > 1000 || !BigInteger.TryParse(
-            "0" + digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out BigInteger mantissa)) throw Malformed();
-        double number = Math.ScaleB(PlainData.ToFloat(mantissa), exponent);
+        int point = rest.IndexOf('.');
+        ReadOnlySpan<char> whole = point < 0 ? rest : rest[..point], fraction = point < 0 ? [] : rest[(point + 1)..];
+        if (whole.Length + fraction.Length is 0 or > MaxDigits) throw Malformed();
+        double number = Math.ScaleB(ReadDigits(whole, fraction), (int)Math.Max(int.MinValue, exponent - 4L * fraction.Length));
         if (double.IsInfinity(number)) throw ProgramErrors.Overflow("hexadecimal value too large to represent as a float");
         return isNegative ? -number : number;
     }
+
+    /// <remarks>The leading zero prevents the first bit from being read as a sign.</remarks>
+    [Bounded("Read rejects more than MaxDigits digits.")]
+    private static double ReadDigits(ReadOnlySpan<char> whole, ReadOnlySpan<char> fraction) =>
+        BigInteger.TryParse($"0{whole}{fraction}", NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out BigInteger mantissa)
+            ? PlainData.ToFloat(mantissa) : throw Malformed();
 
     private static Vm.Values.ProgramError Malformed() => ProgramErrors.Value("invalid hexadecimal floating-point string");
 }

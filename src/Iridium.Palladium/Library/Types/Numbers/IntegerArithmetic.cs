@@ -15,7 +15,7 @@ internal static class IntegerArithmetic
     /// Larger integers are rejected regardless of the memory limit, because one multiplication takes a tenth of a
     /// second.
     /// </summary>
-    private const long MaxBits = 1L << 25;
+    public const long MaxBits = 1L << 25;
 
     public static BigInteger Add(Meter meter, BigInteger left, BigInteger right)
     {
@@ -23,6 +23,7 @@ internal static class IntegerArithmetic
         return left + right;
     }
 
+    [Prepaid("Cost follows the Karatsuba multiplication of .NET, whose temporaries are a few times the result.")]
     public static BigInteger Multiply(Meter meter, BigInteger left, BigInteger right)
     {
         Charge(meter, left.GetBitLength() + right.GetBitLength(), Cost(left.GetBitLength(), right.GetBitLength()));
@@ -44,6 +45,7 @@ internal static class IntegerArithmetic
     }
 
     /// <summary>The float nearest to the true quotient, also where the operands are too large for floats.</summary>
+    [Prepaid("The quotient has 67 bits, so the work is linear.")]
     public static double TrueDivide(Meter meter, BigInteger left, BigInteger right)
     {
         if (right.IsZero) throw new ProgramError(ErrorKind.ZeroDivisionError, "division by zero");
@@ -51,35 +53,39 @@ internal static class IntegerArithmetic
         if (left > -exact && left < exact && right > -exact && right < exact) return (double)(long)left / (long)right;
         if (left.IsZero) return right.Sign < 0 ? -0.0 : 0;
         // Compute at least 64 quotient bits, the last of which is a sticky bit.
-        long shift = 66 - left.GetBitLength() + right.GetBitLength();
+        (BigInteger above, BigInteger below) = (BigInteger.Abs(left), BigInteger.Abs(right));
+        long shift = 66 - above.GetBitLength() + below.GetBitLength();
         meter.WorkInBulk(Math.Abs(shift) / 1024);
         if (shift < -1100) throw ProgramErrors.Overflow("integer division result too large for a float");
         if (shift > 1200) return left.Sign * right.Sign < 0 ? -0.0 : 0;
-        (BigInteger above, BigInteger below) = (BigInteger.Abs(left), BigInteger.Abs(right));
+        Charge(meter, above.GetBitLength() + Math.Max(0, shift), Cost(64, below.GetBitLength() + Math.Max(0, -shift)));
         if (shift > 0) above <<= (int)shift;
         else below <<= (int)-shift;
-        Charge(meter, above.GetBitLength(), Cost(64, below.GetBitLength()));
         (BigInteger quotient, BigInteger rest) = BigInteger.DivRem(above, below);
         double result = Math.ScaleB(PlainData.ToFloat(rest.IsZero ? quotient : quotient | 1), (int)-shift);
         if (double.IsInfinity(result)) throw ProgramErrors.Overflow("integer division result too large for a float");
         return left.Sign * right.Sign < 0 ? -result : result;
     }
 
+    [Prepaid("The last squaring dominates. Its price also covers two buffers of a word for each factor.")]
     public static BigInteger Power(Meter meter, BigInteger value, BigInteger exponent)
     {
         if (exponent.IsZero || value.IsOne) return BigInteger.One;
         if (value.IsZero) return value;
         if (value == BigInteger.MinusOne) return exponent.IsEven ? BigInteger.One : value;
         if (exponent > MaxBits) throw ProgramErrors.Memory();
-        meter.Work(BigInteger.Abs(value).GetBitLength() / 2048);
-        // 2 ** n takes n bits, not twice as many.
-        long bits = BigInteger.Abs(value).IsPowerOfTwo
-            ? (value.GetBitLength() - 1) * (long)exponent + 1 : value.GetBitLength() * (long)exponent;
+        // The length of a negative number is that of its two's complement, in which -2 has a single bit.
+        long length = BigInteger.Abs(value).GetBitLength();
+        meter.Work(length / 2048);
+        // .NET would multiply all the zeros.
+        if (BigInteger.Abs(value).IsPowerOfTwo) return ShiftLeft(meter, exponent.IsEven ? 1 : value.Sign, (length - 1) * (long)exponent);
+        long bits = length * (long)exponent;
         Charge(meter, bits, 2 * Cost(bits / 2, bits / 2));
         return BigInteger.Pow(value, (int)exponent);
     }
 
     /// <summary><c>pow(value, exponent, modulus)</c>.</summary>
+    [Prepaid("Each bit of the exponent takes two multiplications and two reductions.")]
     public static BigInteger Power(Meter meter, BigInteger value, BigInteger exponent, BigInteger modulus)
     {
         if (modulus.IsZero) throw ProgramErrors.Value("pow() 3rd argument cannot be 0");
@@ -94,6 +100,7 @@ internal static class IntegerArithmetic
         return result.Sign * modulus.Sign < 0 ? result + modulus : result;
     }
 
+    [Prepaid("GcdCost is quadratic, like Lehmer's algorithm, which works in a copy of the operands.")]
     public static BigInteger GreatestCommonDivisor(Meter meter, BigInteger left, BigInteger right)
     {
         meter.Work(GcdCost(left.GetBitLength(), right.GetBitLength()));
@@ -103,6 +110,7 @@ internal static class IntegerArithmetic
     public static long GcdCost(long left, long right) => 1 + (left / 64 + 1) * (right / 64 + 1) / 2 + (left + right) / 64 + Math.Min(left, right) / 12;
 
     /// <summary>The decimal digits, however many there are.</summary>
+    [Prepaid(".NET converts by halves, in the time of a few divisions.")]
     public static string ToDecimal(Meter meter, BigInteger number)
     {
         long bits = number.GetBitLength();
@@ -112,6 +120,7 @@ internal static class IntegerArithmetic
     }
 
     /// <param name="digits">ASCII digits only.</param>
+    [Prepaid(".NET converts by halves, in the time of a few multiplications.")]
     public static BigInteger FromDecimal(Meter meter, ReadOnlySpan<char> digits)
     {
         long bits = 4L * digits.Length;
@@ -119,6 +128,7 @@ internal static class IntegerArithmetic
         return BigInteger.Parse(digits, CultureInfo.InvariantCulture);
     }
 
+    [Prepaid("The charge is for the length of the result.")]
     public static BigInteger ShiftLeft(Meter meter, BigInteger value, BigInteger count)
     {
         if (count.Sign < 0) throw ProgramErrors.Value("negative shift count");
@@ -149,7 +159,12 @@ internal static class IntegerArithmetic
             meter.Work(work + (bits > 64 ? 1 : 0));
             return;
         }
-        if (bits > MaxBits || !meter.TryTake(40 + bits / 8)) throw ProgramErrors.Memory();
+        if (bits > MaxBits || !meter.TryTake(40 + bits / 8))
+        {
+            // To measure a negative operand, the caller may have read all its digits.
+            meter.Work(Math.Min(bits, MaxBits) / 1024);
+            throw ProgramErrors.Memory();
+        }
         meter.Work(bits / 1024 + work);
     }
 
@@ -165,6 +180,7 @@ internal static class IntegerArithmetic
     private static long Square(long words) => words <= 32 ? words * words : 3 * Square((words + 1) / 2) + 8 * words;
 
     /// <summary>A nonnegative power for a modulus of one word. .NET's takes several times as long as its price for one of more than 32 bits.</summary>
+    [ChargedByCaller("A division of the value, and each bit of the exponent.")]
     private static BigInteger PowerOfWord(BigInteger value, BigInteger exponent, BigInteger modulus)
     {
         var divisor = (ulong)BigInteger.Abs(modulus);
@@ -182,6 +198,7 @@ internal static class IntegerArithmetic
     }
 
     /// <summary>Computes a modular inverse with the extended Euclidean algorithm.</summary>
+    [Prepaid("Euclid's algorithm takes fewer than two linear steps for each bit, and Power charges for reducing the value.")]
     private static BigInteger Invert(Meter meter, BigInteger value, BigInteger modulus)
     {
         meter.Work(modulus.GetBitLength() * (modulus.GetBitLength() / 256 + 4));

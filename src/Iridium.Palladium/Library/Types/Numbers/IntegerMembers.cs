@@ -24,17 +24,17 @@ internal static class IntegerMembers
             { "__rtruediv__", "self, value, /", static (ref call) => TrueDivide(ref call, call[1], call[0]) },
             { "__divmod__", "self, value, /", static (ref call) => Divide(ref call, call[0], call[1]) },
             { "__rdivmod__", "self, value, /", static (ref call) => Divide(ref call, call[1], call[0]) },
-            { "__neg__", "self, /", static (ref call) => Value.Of(-Self(ref call)) },
+            { "__neg__", "self, /", static (ref call) => Value.Of(-ChargedSelf(ref call)) },
             { "__pos__", "self, /", Exact },
-            { "__invert__", "self, /", static (ref call) => Value.Of(-Self(ref call) - 1) },
-            { "__abs__", "self, /", static (ref call) => Peek(ref call).Sign < 0 ? Value.Of(-Self(ref call)) : Exact(ref call) },
+            { "__invert__", "self, /", Invert },
+            { "__abs__", "self, /", static (ref call) => Peek(ref call).Sign < 0 ? Value.Of(-ChargedSelf(ref call)) : Exact(ref call) },
             { "__bool__", "self, /", static (ref call) => !Peek(ref call).IsZero },
             { "__int__", "self, /", Exact },
             { "__index__", "self, /", Exact },
             { "__trunc__", "self, /", Exact },
             { "__floor__", "self, /", Exact },
             { "__ceil__", "self, /", Exact },
-            { "__float__", "self, /", static (ref call) => PlainData.ToFloat(Self(ref call)) },
+            { "__float__", "self, /", static (ref call) => PlainData.ToFloat(ChargedSelf(ref call)) },
             { "__round__", "self, ndigits=None, /", Round },
             { "real", Exact },
             { "imag", static (ref call) => 0 },
@@ -43,9 +43,8 @@ internal static class IntegerMembers
             { "conjugate", "self, /", Exact },
             { "bit_length", "self, /", static (ref call) => call[0] is { IsInteger: true, Bits: >= 0 }
                 ? 64 - long.LeadingZeroCount(call[0].Bits) : BigInteger.Abs(Peek(ref call)).GetBitLength() },
-            { "bit_count", "self, /", static (ref call) => call[0] is { IsInteger: true, Bits: >= 0 }
-                ? long.PopCount(call[0].Bits) : (long)BigInteger.PopCount(BigInteger.Abs(Self(ref call))) },
-            { "as_integer_ratio", "self, /", static (ref call) => new TupleObject([Value.Of(Self(ref call)), 1]) },
+            { "bit_count", "self, /", CountBits },
+            { "as_integer_ratio", "self, /", static (ref call) => new TupleObject([Value.Of(ChargedSelf(ref call)), 1]) },
             { "is_integer", "self, /", static (ref call) => true },
             { "to_bytes", "self, /, length=1, byteorder='big', *, signed=False", ToBytes },
         };
@@ -59,8 +58,8 @@ internal static class IntegerMembers
         table.Add("__rrshift__", "self, value, /", static (ref call) => ShiftRight(ref call, call[1], call[0]));
         table.Add("__and__", "self, value, /", And);
         table.Add("__rand__", "self, value, /", And);
-        AddOperation(table, "or", static (meter, left, right) => Combine(meter, left, right, left | right));
-        AddOperation(table, "xor", static (meter, left, right) => Combine(meter, left, right, left ^ right));
+        AddOperation(table, "or", Or);
+        AddOperation(table, "xor", Xor);
         Comparisons.AddTo(table, IsInteger);
         Comparisons.AddHash(table);
         table.AddClassMethod("from_bytes", "cls, bytes, byteorder='big', *, signed=False", FromBytes);
@@ -72,12 +71,12 @@ internal static class IntegerMembers
     /// <param name="name">The name without underscores.</param>
     /// <param name="operation">The operation.</param>
     /// <param name="byZero">For a division, the message. It is raised here, because a .NET exception takes microseconds.</param>
-    private static void AddOperation(MemberTable table, string name, Operation operation, string? byZero = null)
+    private static void AddOperation(MemberTable table, [Bounded("A literal.")] string name, Operation operation, string? byZero = null)
     {
         table.Add($"__{name}__", "self, value, /", (ref call) =>
-            IsInteger(call[1]) ? Apply(ref call, Self(ref call), Integer(call[1])) : SingletonObject.NotImplemented);
+            IsInteger(call[1]) ? Apply(ref call, ChargedSelf(ref call), Integer(call[1])) : SingletonObject.NotImplemented);
         table.Add($"__r{name}__", "self, value, /", (ref call) =>
-            IsInteger(call[1]) ? Apply(ref call, Integer(call[1]), Self(ref call)) : SingletonObject.NotImplemented);
+            IsInteger(call[1]) ? Apply(ref call, Integer(call[1]), ChargedSelf(ref call)) : SingletonObject.NotImplemented);
 
         Value Apply(ref NativeCall call, BigInteger left, BigInteger right) =>
             byZero is not null && right.IsZero ? call.Raise(ErrorKind.ZeroDivisionError, byZero) : Value.Of(operation(call.Meter, left, right));
@@ -97,18 +96,35 @@ internal static class IntegerMembers
         if (!IsInteger(call[1])) return SingletonObject.NotImplemented;
         (BigInteger left, BigInteger right) = (Peek(ref call), Integer(call[1]));
         (left, right) = (Masked(call.Meter, call[0], right), Masked(call.Meter, call[1], left));
-        return Value.Of(Combine(call.Meter, left, right, left & right));
+        ChargeBitwise(call.Meter, left, right);
+        return Value.Of(left & right);
 
+        [Bounded("It truncates to one word, or takes a part that ContentCache keeps.")]
         static BigInteger Masked(Meter meter, Value value, BigInteger mask) =>
             mask.Sign < 0 || PlainData.Unwrap(value).Ref is not BigIntegerObject big ? Integer(value)
             : mask <= long.MaxValue ? long.CreateTruncating(big.Number) : ContentCache.LowPart(meter, big, mask.GetBitLength());
     }
 
-    private static BigInteger Combine(Meter meter, BigInteger left, BigInteger right, BigInteger result)
+    private static BigInteger Or(Meter meter, BigInteger left, BigInteger right)
     {
-        IntegerArithmetic.Charge(meter, Math.Max(left.GetBitLength(), right.GetBitLength()));
-        return result;
+        ChargeBitwise(meter, left, right);
+        return left | right;
     }
+
+    private static BigInteger Xor(Meter meter, BigInteger left, BigInteger right)
+    {
+        ChargeBitwise(meter, left, right);
+        return left ^ right;
+    }
+
+    private static void ChargeBitwise(Meter meter, BigInteger left, BigInteger right) =>
+        IntegerArithmetic.Charge(meter, Math.Max(left.GetBitLength(), right.GetBitLength()));
+
+    private static Value Invert(ref NativeCall call) => Value.Of(-ChargedSelf(ref call) - 1);
+
+    [Prepaid("It makes one pass over the receiver.")]
+    private static Value CountBits(ref NativeCall call) => call[0] is { IsInteger: true, Bits: >= 0 }
+        ? long.PopCount(call[0].Bits) : (long)BigInteger.PopCount(BigInteger.Abs(ChargedSelf(ref call)));
 
     public static bool IsInteger(Value value) => PlainData.Unwrap(value) is { IsIntegral: true } or { Ref: BigIntegerObject };
 
@@ -122,7 +138,7 @@ internal static class IntegerMembers
     private static Value Exact(ref NativeCall call) => PlainData.Unwrap(call[0]).Ref is BigIntegerObject big ? big : Value.Of(Peek(ref call));
 
     /// <summary>Charges for one pass over a large integer and for a result of the same size.</summary>
-    private static BigInteger Self(ref NativeCall call)
+    private static BigInteger ChargedSelf(ref NativeCall call)
     {
         BigInteger number = Peek(ref call);
         if (!call[0].IsIntegral) IntegerArithmetic.Charge(call.Meter, number.GetBitLength());
@@ -134,11 +150,7 @@ internal static class IntegerMembers
         if (!IsInteger(left) || !IsInteger(right)) return SingletonObject.NotImplemented;
         if (left is { IsInteger: true, Bits: > long.MinValue } && right is { IsInteger: true, Bits: >= 0 and < 64 } && call[2].IsNone
             && (BitOperations.Log2((ulong)Math.Abs(left.Bits)) + 1) * right.Bits < 64)
-        {
-            long power = 1;
-            for (long count = 0; count < right.Bits; count++) power *= left.Bits;
-            return power;
-        }
+            return PowerOfWord(left.Bits, right.Bits);
         (BigInteger value, BigInteger exponent) = (Integer(left), Integer(right));
         if (!call[2].IsNone)
             return IsInteger(call[2])
@@ -147,6 +159,14 @@ internal static class IntegerMembers
         return exponent.Sign < 0
             ? FloatArithmetic.Power(PlainData.ToFloat(value), PlainData.ToFloat(exponent))
             : Value.Of(IntegerArithmetic.Power(call.Meter, value, exponent));
+    }
+
+    [Bounded("The exponent is below 64.")]
+    private static long PowerOfWord(long value, long exponent)
+    {
+        long power = 1;
+        for (long count = 0; count < exponent; count++) power *= value;
+        return power;
     }
 
     private static Value TrueDivide(ref NativeCall call, Value left, Value right) => !IsInteger(left) || !IsInteger(right) ? SingletonObject.NotImplemented
@@ -193,6 +213,7 @@ internal static class IntegerMembers
             $"int() argument must be a string, a bytes-like object or a real number, not '{Classes.Of(call[1]).FullName}'");
     }
 
+    [Bounded("It rejects more than 18 characters.")]
     private static bool TryParseDigits(string text, out long number)
     {
         number = 0;
@@ -207,7 +228,7 @@ internal static class IntegerMembers
 
     private static Value Round(ref NativeCall call)
     {
-        BigInteger number = Self(ref call);
+        BigInteger number = ChargedSelf(ref call);
         if (call[1].IsNone || PlainData.Unwrap(call[1]).Ref is BigIntegerObject { Number.Sign: > 0 }) return Value.Of(number);
         if (call[1].Ref is BigIntegerObject) return 0;
         long places = -Math.Max(call.Integer(1), -long.MaxValue);
@@ -215,14 +236,14 @@ internal static class IntegerMembers
         if (places > number.GetBitLength()) return 0;
         BigInteger unit = IntegerArithmetic.Power(call.Meter, 10, places);
         (BigInteger quotient, BigInteger rest) = IntegerArithmetic.Divide(call.Meter, number, unit);
-        int order = (2 * rest).CompareTo(unit);
-        if (order > 0 || order == 0 && !quotient.IsEven) quotient++;
-        return Value.Of(quotient * unit);
+        int order = rest.CompareTo(unit - rest);
+        bool isUp = order > 0 || order == 0 && !quotient.IsEven;
+        return Value.Of(number - rest + (isUp ? unit : 0));
     }
 
     private static Value ToBytes(ref NativeCall call)
     {
-        BigInteger number = Self(ref call);
+        BigInteger number = ChargedSelf(ref call);
         long length = call.Integer(1);
         bool isBigEndian = IsBigEndian(call.String(2));
         bool isSigned = call.Truth(3);
@@ -237,6 +258,7 @@ internal static class IntegerMembers
         return new BytesObject(bytes);
     }
 
+    [Prepaid("The integer is as long as the bytes.")]
     private static Value FromBytes(ref NativeCall call)
     {
         bool isSigned = call.Truth(3);

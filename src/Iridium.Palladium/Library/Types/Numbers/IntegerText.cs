@@ -24,6 +24,7 @@ internal static class IntegerText
         return TryParse(meter, text, radix, out BigInteger number) ? Value.Of(number) : default;
     }
 
+    [Bounded("It quotes at most 200 characters.")]
     public static string Describe(Value value)
     {
         string literal = value.Ref is string text
@@ -32,10 +33,12 @@ internal static class IntegerText
         return literal.Length > 200 ? literal[..200] : literal;
     }
 
+    [Prepaid("It charges for each character.")]
     private static bool TryParse(Meter meter, string text, int radix, out BigInteger number)
     {
         number = default;
-        meter.Work(2 + text.Length / (Ascii.IsValid(text) ? 4 : 1));
+        meter.Work(2 + text.Length / 4);
+        if (!Ascii.IsValid(text)) meter.Work(text.Length - text.Length / 4);
         ReadOnlySpan<char> rest = text;
         while (!rest.IsEmpty && Characters.IsSpace(rest[0])) rest = rest[1..];
         while (!rest.IsEmpty && Characters.IsSpace(rest[^1])) rest = rest[..^1];
@@ -65,6 +68,7 @@ internal static class IntegerText
     }
 
     /// <summary>Digits can be from any script and can be separated by single underscores.</summary>
+    [ChargedByCaller("The length of the text.")]
     private static bool TryReadDigits(ReadOnlySpan<char> text, int radix, Span<byte> digits, out int count)
     {
         count = 0;
@@ -92,6 +96,7 @@ internal static class IntegerText
         return follows;
     }
 
+    [Prepaid("The charge is quadratic, and there are at most NumberText.MaxDigits digits.")]
     private static BigInteger Combine(Meter meter, ReadOnlySpan<byte> digits, int radix)
     {
         if (BitOperations.IsPow2(radix)) return CombineBits(meter, digits, BitOperations.Log2((uint)radix));
@@ -115,6 +120,7 @@ internal static class IntegerText
         return number;
     }
 
+    [Prepaid("The charge is for the length of the result.")]
     private static BigInteger CombineBits(Meter meter, ReadOnlySpan<byte> digits, int bits)
     {
         IntegerArithmetic.Charge(meter, (long)digits.Length * bits);

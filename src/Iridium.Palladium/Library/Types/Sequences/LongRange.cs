@@ -16,21 +16,22 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
 
     public static MemberTable Table { get; } = new()
     {
-        { "__len__", "self, /", static (ref call) => Self(ref call).Count is var count && count <= long.MaxValue ? (long)count
+        { "__len__", "self, /", static (ref call) => ChargedSelf(ref call).Count is var count && count <= long.MaxValue ? (long)count
             : call.Raise(ErrorKind.OverflowError, "Python int too large to convert to C ssize_t") },
         { "__iter__", "self, /", static (ref call) => call.Defer("long_range_items", call[0]) },
-        { "__bool__", "self, /", static (ref call) => !Self(ref call).Count.IsZero },
-        { "__reversed__", "self, /", static (ref call) => call.Defer("long_range_items", Self(ref call).Reversed(ref call)) },
+        { "__bool__", "self, /", static (ref call) => !ChargedSelf(ref call).Count.IsZero },
+        { "__reversed__", "self, /", static (ref call) => call.Defer("long_range_items", ChargedSelf(ref call).Reversed(ref call)) },
         { "__getitem__", "self, key, /", GetItem },
-        { "__contains__", "self, key, /", static (ref call) => Self(ref call).IndexOf(call.Meter, call[1]) is not null },
-        { "count", "self, value, /", static (ref call) => Self(ref call).IndexOf(call.Meter, call[1]) is null ? 0 : 1 },
-        { "index", "self, value, /", static (ref call) => Self(ref call).IndexOf(call.Meter, call[1]) is { } index
+        { "__contains__", "self, key, /", static (ref call) => ChargedSelf(ref call).IndexOf(call.Meter, call[1]) is not null },
+        { "count", "self, value, /", static (ref call) => ChargedSelf(ref call).IndexOf(call.Meter, call[1]) is null ? 0 : 1 },
+        { "index", "self, value, /", static (ref call) => ChargedSelf(ref call).IndexOf(call.Meter, call[1]) is { } index
             ? call.NewInteger(index) : call.Raise(ErrorKind.ValueError, "sequence.index(x): x not in sequence") },
-        { "start", static (ref call) => Self(ref call)._start },
-        { "stop", static (ref call) => Self(ref call)._stop },
-        { "step", static (ref call) => Self(ref call)._step },
+        { "start", static (ref call) => ChargedSelf(ref call)._start },
+        { "stop", static (ref call) => ChargedSelf(ref call)._stop },
+        { "step", static (ref call) => ChargedSelf(ref call)._step },
     };
 
+    [ChargedByCaller("A division by the step; see Charge.")]
     private BigInteger Count
     {
         get
@@ -72,11 +73,12 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
         return true;
     }
 
+    [ChargedByCaller("A division and a multiplication by the step; see Charge.")]
     private LongRange Reversed(ref NativeCall call) => new(
         call.NewInteger(Bounds.Start + (Count - 1) * Bounds.Step), call.NewInteger(Bounds.Start - Bounds.Step),
         call.NewInteger(-Bounds.Step));
 
-    private static LongRange Self(ref NativeCall call) => call.Object<LongRange>(0).Charge(call.Meter);
+    private static LongRange ChargedSelf(ref NativeCall call) => call.Object<LongRange>(0).Charge(call.Meter);
 
     /// <summary>Charges for an operation, each of which takes a few divisions by the step.</summary>
     private LongRange Charge(Meter meter)
@@ -86,6 +88,7 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
         return this;
     }
 
+    [ChargedByCaller("The count; see Charge.")]
     private BigInteger? IndexOf(Meter meter, Value value)
     {
         if (value.IsFloat && double.IsInteger(value.Float)) value = Value.Of(new BigInteger(value.Float));
@@ -95,9 +98,10 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
         return rest.IsZero && index >= 0 && index < Count ? index : null;
     }
 
+    [Prepaid("The index is below the count, so its product with the step costs no more than the count does.")]
     private static Value GetItem(ref NativeCall call)
     {
-        LongRange range = Self(ref call);
+        LongRange range = ChargedSelf(ref call);
         if (call[1].Ref is SliceObject slice)
             return RangeMembers.Slice(call.Meter, slice, range.Bounds.Start, range.Bounds.Step, range.Count);
         if (!IntegerMembers.IsInteger(call[1]))

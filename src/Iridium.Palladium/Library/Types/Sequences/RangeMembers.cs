@@ -92,6 +92,7 @@ internal static class RangeMembers
     }
 
     /// <summary>Slices the range given by a first value, a step and a count.</summary>
+    [Prepaid("Only numbers of 64 bits are multiplied directly, and each sum has an operand that was charged for.")]
     public static Value Slice(Meter meter, SliceObject slice, BigInteger first, BigInteger stride, BigInteger count)
     {
         (BigInteger start, BigInteger stop, BigInteger step) = SliceIndexes.Exactly(meter, slice, count);
@@ -102,6 +103,7 @@ internal static class RangeMembers
             ? many * stride : IntegerArithmetic.Multiply(meter, many, stride);
     }
 
+    [Bounded("It computes only with numbers of 64 bits.")]
     private static Value Of(BigInteger start, BigInteger stop, BigInteger step) =>
         start.GetBitLength() < 64 && stop.GetBitLength() < 64 && step.GetBitLength() < 64
             && (stop - start) / step <= long.MaxValue

@@ -10,7 +10,7 @@ internal static class SequenceItems
     /// <param name="count">The number of items.</param>
     /// <param name="type">The type name for error messages.</param>
     /// <param name="message">The IndexError message.</param>
-    public static int ResolveIndex(Value key, int count, string type, string message)
+    public static int ResolveIndex(Value key, int count, [Bounded("Callers pass a literal.")] string type, string message)
     {
         Value plain = PlainData.Unwrap(key);
         if (!plain.IsIntegral && plain.Ref is not BigIntegerObject)

@@ -74,6 +74,7 @@ internal static class StepwiseSort
             ? MemoryMarshal.Cast<byte, int>(array.Bytes) : throw ProgramErrors.Value("list modified during sort");
 
     /// <summary>Writes the part of two runs' stable merge that follows its first <paramref name="skipped"/> indexes.</summary>
+    [ChargedByCaller("The length of the target. The search takes at most 31 steps.")]
     private static void Merge(Order order, ReadOnlySpan<int> left, ReadOnlySpan<int> right, int skipped, Span<int> target)
     {
         // A binary search finds how many of the skipped indexes come from the left run.

@@ -112,7 +112,7 @@ internal static class DictMembers
         return result;
     }
 
-    private static DictObject Copy(Meter meter, DictObject dict)
+    public static DictObject Copy(Meter meter, DictObject dict)
     {
         var copy = new DictObject(meter);
         if (copy.TryCopyFrom(meter, dict)) return copy;
@@ -188,7 +188,7 @@ internal static class DictMembers
         DictObject dict = Self(ref call);
         if (dict.Count == 0) return call.Raise(ErrorKind.KeyError, "popitem(): dictionary is empty");
         int last = dict.End - 1;
-        while (!dict.IsAt(last)) last--;
+        for (; !dict.IsAt(last); last--) call.Work(1);
         call.Meter.Take(TupleObject.BytesFor(2));
         var pair = new TupleObject([dict.KeyAt(last), dict.ItemAt(last)]);
         dict.RemoveAt(call.Meter, last);

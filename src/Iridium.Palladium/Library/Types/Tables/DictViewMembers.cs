@@ -16,6 +16,7 @@ internal static class DictViewMembers
 
     public static MemberTable Sets { get; } = MakeSets();
 
+    [Bounded("It builds a static table.")]
     private static MemberTable MakeSets()
     {
         var table = new MemberTable();
@@ -41,6 +42,7 @@ internal static class DictViewMembers
     {
         DictViewObject view = Self(ref call);
         Value key = call[1];
+        if (view.Class == DictViewObject.Values) return call.Raise(ErrorKind.TypeError, "descriptor '__contains__' doesn't apply to a 'dict_values' object");
         if (view.Class == DictViewObject.Pairs)
         {
             if (call[1].Ref is not TupleObject { Count: 2 } pair) return false;

@@ -58,6 +58,7 @@ internal static class SetMembers
         table.Add("pop", "self, /", Pop);
     }
 
+    [Bounded("It builds a static table.")]
     private static void AddCombination(
         MemberTable table, string symbol, string method, string change, Combination combination, bool isFrozen)
     {
@@ -218,8 +219,12 @@ internal static class SetMembers
             return Combine(ref call, Self(ref call), call[1], combination);
         if (others.Count == 1) return Combine(ref call, Self(ref call), others[0], combination);
         Value result = TableKeys.Copy(call.Meter, Self(ref call), Self(ref call).IsFrozen);
+        // A copy for each argument would make `set().union(*sets)` quadratic.
+        if (combination != Combination.Intersection)
+            return Change(ref call, (SetObject)result.Ref!, others.Items, adds: combination == Combination.Union, result);
         foreach (Value other in others.Items)
         {
+            call.Work(1);
             result = Combine(ref call, (SetObject)result.Ref!, other, combination);
             if (!result.IsBound)
                 return call.Machine.Outcome == NativeOutcome.Deferred

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Text;
 using Iridium.Palladium.Library.Formatting;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
@@ -59,6 +60,7 @@ internal static partial class Casing
         changed.Value == code || UnicodeVersion.IsTooNew(code) || UnicodeVersion.IsTooNew(changed.Value) ? code : changed.Value;
 
     /// <summary>Whether a sigma is preceded by a letter and not followed by one, ignoring marks.</summary>
+    [Amortized("On average over a text, whose characters are charged for: only the two sigmas beside a run of marks read it.")]
     private static bool EndsWord(ReadOnlySpan<char> text, int offset)
     {
         int before = offset - 1;
@@ -69,6 +71,7 @@ internal static partial class Casing
         return behind == text.Length || !Characters.IsCased(Characters.CodeAt(text, behind));
     }
 
+    [Bounded("It builds a static table.")]
     private static FrozenDictionary<int, string> Read(string table) =>
         table.Split(' ').ToFrozenDictionary(word => (int)word[0], word => word[1..]);
 }

@@ -15,7 +15,7 @@ internal static partial class StringMembers
     private static Value Upper(ref NativeCall call)
     {
         string text = call.String(0);
-        if (Ascii.IsValid(text)) return Map(ref call, text, Ascii.ToUpper);
+        if (IsAllAscii(ref call)) return Map(ref call, text, Ascii.ToUpper);
         return Convert(ref call, static (ref buffer, text, offset) =>
             Casing.AppendUpper(ref buffer, Characters.CodeAt(text, offset)));
     }
@@ -23,14 +23,14 @@ internal static partial class StringMembers
     private static Value Lower(ref NativeCall call)
     {
         string text = call.String(0);
-        return Ascii.IsValid(text)
+        return IsAllAscii(ref call)
             ? Map(ref call, text, Ascii.ToLower) : Convert(ref call, Casing.AppendLower);
     }
 
     private static Value Fold(ref NativeCall call)
     {
         string text = call.String(0);
-        if (Ascii.IsValid(text)) return Map(ref call, text, Ascii.ToLower);
+        if (IsAllAscii(ref call)) return Map(ref call, text, Ascii.ToLower);
         return Convert(ref call, static (ref buffer, text, offset) =>
             Casing.AppendFolded(ref buffer, Characters.CodeAt(text, offset)));
     }
@@ -43,17 +43,26 @@ internal static partial class StringMembers
         else buffer.AppendCode(code);
     });
 
-    private static Value Capitalize(ref NativeCall call) => Ascii.IsValid(call.String(0)) ? RaiseInitials(ref call, ofWords: false) : Convert(ref call, static (ref buffer, text, offset) =>
+    private static Value Capitalize(ref NativeCall call) => IsAllAscii(ref call)
+        ? RaiseInitials(ref call, ofWords: false) : Convert(ref call, static (ref buffer, text, offset) =>
     {
         if (offset == 0) Casing.AppendTitle(ref buffer, Characters.CodeAt(text, 0));
         else Casing.AppendLower(ref buffer, text, offset);
     });
 
-    private static Value Title(ref NativeCall call) => Ascii.IsValid(call.String(0)) ? RaiseInitials(ref call, ofWords: true) : Convert(ref call, static (ref buffer, text, offset) =>
+    private static Value Title(ref NativeCall call) => IsAllAscii(ref call)
+        ? RaiseInitials(ref call, ofWords: true) : Convert(ref call, static (ref buffer, text, offset) =>
     {
         if (offset > 0 && Characters.IsCased(Characters.CodeBefore(text, offset))) Casing.AppendLower(ref buffer, text, offset);
         else Casing.AppendTitle(ref buffer, Characters.CodeAt(text, offset));
     });
+
+    private static bool IsAllAscii(ref NativeCall call)
+    {
+        string text = call.String(0);
+        call.Work(text.Length / 128);
+        return Ascii.IsValid(text);
+    }
 
     /// <summary>Makes ASCII text lowercase, except for its first character or the first letter of each word.</summary>
     private static Value RaiseInitials(ref NativeCall call, bool ofWords)

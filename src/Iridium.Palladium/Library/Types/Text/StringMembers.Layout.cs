@@ -26,7 +26,7 @@ internal static partial class StringMembers
                 $"The fill character must be a unicode character, not {Classes.Of(call[2]).FullName}");
         if (call.Meter.CodePoints.Length(fill) != 1)
             return call.Raise(ErrorKind.TypeError, "The fill character must be exactly one character long");
-        long missing = width - call.Meter.CodePoints.Length(text);
+        long missing = Math.Max(width, 0) - call.Meter.CodePoints.Length(text);
         if (missing <= 0) return text;
         if (missing > MaxUnits) return call.MemoryError();
         long left = before(missing);
@@ -39,6 +39,7 @@ internal static partial class StringMembers
         });
     }
 
+    [ChargedByCaller("The room.")]
     private static void Fill(Span<char> room, string fill)
     {
         if (fill.Length == 1) room.Fill(fill[0]);
@@ -88,6 +89,7 @@ internal static partial class StringMembers
 
     private static Value StripRight(ref NativeCall call) => Strip(ref call, atStart: false, atEnd: true);
 
+    [Amortized("It charges for each character that it strips: for whitespace afterwards, so at most one pass is unpaid.")]
     private static Value Strip(ref NativeCall call, bool atStart, bool atEnd)
     {
         string text = call.String(0);

@@ -104,7 +104,7 @@ internal static partial class StringMembers
     private static string NamedString(ref NativeCall call, int index, string function, string name, string none) =>
         !call.Has(index) ? none : PlainData.Unwrap(call[index]).Ref as string
             ?? throw ProgramErrors.Type($"{function}() argument '{name}' must be str, not " +
-                (function == "str" ? Classes.Of(call[index]).FullName : call.TypeNameAt(index)));
+                $"{(function == "str" ? Classes.Of(call[index]).FullName : call.TypeNameAt(index))}");
 
     private static Value GetItem(ref NativeCall call)
     {
@@ -149,6 +149,7 @@ internal static partial class StringMembers
         return buffer.Finish();
     }
 
+    [Prepaid("It reserves the result, unless that is one of the operands.")]
     private static Value Add(ref NativeCall call)
     {
         string text = call.String(0);

@@ -1,4 +1,6 @@
+using System.Collections;
 using System.Globalization;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
 
@@ -21,8 +23,20 @@ internal static class UnicodeVersion
         0x1FBEF,
     ];
 
-    public static bool IsTooNew(int code) => Characters.IsWithin(Added, code);
+    /// <summary>A bit for each code point up to the last added one. Every character that is classified is looked up here.</summary>
+    private static readonly BitArray IsAdded = MarkAdded();
+
+    public static bool IsTooNew(int code) => (uint)code < (uint)IsAdded.Length && IsAdded[code];
 
     public static UnicodeCategory CategoryOf(int code) => IsTooNew(code) ? UnicodeCategory.OtherNotAssigned
         : code == AhomMedialRa ? UnicodeCategory.NonSpacingMark : CharUnicodeInfo.GetUnicodeCategory(code);
+
+    [Bounded("It builds a static table.")]
+    private static BitArray MarkAdded()
+    {
+        var marks = new BitArray(Added[^1] + 1);
+        for (int range = 0; range < Added.Length; range += 2)
+            for (int code = Added[range]; code <= Added[range + 1]; code++) marks[code] = true;
+        return marks;
+    }
 }

@@ -1,0 +1,85 @@
+using Iridium.Palladium.Library;
+using Iridium.Vm.Execution;
+using Iridium.Vm.Image;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Tests.Hostile;
+
+/// <summary>Classes, functions and descriptors with long names or many parts. No test here measures time.</summary>
+public sealed class ObjectModelTests
+{
+    private const string Long = "s = 'a' * 10**6\ndef f(self): pass";
+
+    [Fact]
+    public void Rejecting_many_bases_costs_fuel()
+    {
+        const string Bases = "bases = (int,) * 100000";
+        Assert.InRange(Run($"{Bases}\ntry: type('A', bases, {{}})\nexcept TypeError: pass").FuelUsed - Run(Bases).FuelUsed, 50_000, long.MaxValue);
+    }
+
+    [Fact]
+    public void A_long_slot_name_is_rejected_before_it_is_read() => Run("""
+        try: type('A', (), {'__slots__': ('a' * 1000 + ' ',)})
+        except TypeError as error: assert 'at most 255' in str(error)
+        """);
+
+    [Theory]
+    [InlineData("f.__name__ = s", "property(f).__set__(1, 1)")]
+    [InlineData("named = {s: 1}", "NameError(**named)")]
+    [InlineData("A = type('A', (), {'__module__': s})", "object.__repr__(A())")]
+    [InlineData("A = type('A', (), {}); A.__module__ = s", "A(*1)")]
+    public void A_message_does_not_copy_a_long_name(string before, string work)
+    {
+        Machine machine = Start($"{Long}\n{before}\nfor i in range(30):\n    try: {work}\n    except (TypeError, AttributeError): pass");
+        long allocated = GC.GetAllocatedBytesForCurrentThread();
+        Assert.Equal(Stop.Halted, Interpreter.Instance.Run(machine, 10_000_000, []).Stop);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - allocated, 0, 20 << 20);
+    }
+
+    [Fact]
+    public void A_class_keeps_a_long_module_name() =>
+        Run($"{Long}\nA = type('A', (), {{}}); A.__module__ = s\nassert A.__module__ == s and s in type.__repr__(A)");
+
+    [Fact]
+    public void The_names_of_variables_cost_fuel_and_memory()
+    {
+        string define = $"def f({string.Join(", ", Enumerable.Range(0, 200).Select(number => $"a{number}"))}): pass\ncode = f.__code__";
+        (Machine before, Machine after) = (Run(define), Run($"{define}\ncode.co_varnames"));
+        Assert.InRange(after.FuelUsed - before.FuelUsed, 200, long.MaxValue);
+        Assert.InRange(after.Values!.Meter.Used - before.Values!.Meter.Used, 200 * 16, long.MaxValue);
+    }
+
+    [Fact]
+    public void The_name_of_a_slot_is_counted_while_an_instance_keeps_it()
+    {
+        Machine machine = Run("""
+            class A: pass
+            kept = A()
+            def fill():
+                names = ['a' * 44 + str(i) for i in range(60)]
+                owner = type('Owner', (), {'__slots__': names})
+                for name in names: getattr(owner, name).__set__(kept, 1)
+            fill()
+            """);
+        // The keys of a dict are counted, and the names in a shape are not.
+        Assert.True(((InstanceObject)machine.Values!.GlobalsOf(machine.Values.MainModule).Get("kept").Ref!).Shape.IsOpen);
+    }
+
+    /// <summary>Hashing the string for each reference would read 400 GB.</summary>
+    [Fact]
+    public void A_snapshot_reads_a_long_string_of_the_image_once()
+    {
+        Machine machine = Run($"pair = ('{new string('a', 500_000)}', 1)\nkept = [pair[0]] * 400000");
+        Assert.InRange(Snapshot.Take(machine).Length, 500_000, 3 << 20);
+    }
+
+    private static Machine Run(string source)
+    {
+        Machine machine = Start(source);
+        Assert.Equal(Stop.Halted, Interpreter.Instance.Run(machine, 10_000_000, []).Stop);
+        return machine;
+    }
+
+    private static Machine Start(string source) =>
+        new(Verifier.Verify(PythonScript.Compile(source).Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
+}
