@@ -31,6 +31,10 @@ internal sealed class RequestQueue(ProgramJournal journal, ActorSystem system, I
         return true;
     }
 
+    /// <summary>Returns whether an earlier attempt of the same request is queued.</summary>
+    public bool Contains(Requester requester) =>
+        _queue.Any(queued => queued.Request.Correlation == requester.Request.Correlation && Equals(queued.Address, requester.Address));
+
     public void ResultsStored() => _mayHaveStoredResults = true;
 
     public void Complete(Fetched fetched) => (_head, IsFetching) = (fetched, false);

@@ -285,10 +285,12 @@ internal sealed class VmActor : UntypedActor, IWithTimers
         if (request.Body is not ReadUpdates) _usedAt = Environment.TickCount64;
         // A repeated call may be what crashed another node. It must not run before the catalog shows that this program is active.
         _mustCommitFirst |= request is { Attempt: > 1, Body: Invoke } && !_journal.IsClaimed;
-        ProgramDescription description = _activation.Published;
+        var requester = new Requester(request, Sender);
+        // Only a duplicate is turned away. Otherwise the program could be admitted, and passivated again, between any two attempts.
+        bool isWaiting = _driver is null && request.Attempt > 1 && _activation.Published.Status == ProgramStatus.Stalled && _requests.Contains(requester);
         if (request.Instance != 0 && request.Instance != _activation.Record.Instance)
             Sender.Tell(request.ReplyWith(Failed.Deleted(_activation.Id)));
-        else if ((_driver is null && request.Attempt > 1 && description.Status == ProgramStatus.Stalled) || !_requests.TryAdd(new Requester(request, Sender)))
+        else if (isWaiting || !_requests.TryAdd(requester))
             Sender.Tell(request.ReplyWith(new Busy(_activation.Description.Detail ?? "it has too many requests")));
     }
 

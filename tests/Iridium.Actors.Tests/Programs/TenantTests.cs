@@ -256,6 +256,29 @@ public sealed class TenantTests : IDisposable
             new PendingRequest(counter.Id, new Invoke("", [], CallMode.Call)) { FailsWhenBusy = true }, TestNode.Patience, CancellationToken.None);
     }
 
+    /// <summary>Otherwise, more callers than places can passivate each other's programs between their attempts for ever.</summary>
+    [Fact]
+    public async Task A_repeated_request_waits_for_the_memory_of_its_program()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => options.Node.MaxActivePrograms = 1);
+        IProgramHandle script = await node.SpawnAsync("input()");
+        await TestNode.Until(() => node.Services.Memory.Programs == 1);
+        IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
+        var start = new Invoke("", [], CallMode.Call);
+        Assert.IsType<Busy>(
+            await node.Services.Outbox.SendAsync(new PendingRequest(counter.Id, start) { FailsWhenBusy = true }, TestNode.Patience, CancellationToken.None));
+        var request = new Request(counter.Id, start) { Correlation = 1, Sender = 1, Number = 1, Creation = Creation.FromDeployment };
+        using var caller = Akka.Actor.Inbox.Create(node.System);
+
+        caller.Send(node.Services.Routes.Entities, request with { Attempt = 2 });
+        caller.Send(node.Services.Routes.Entities, request with { Attempt = 3 });
+
+        var duplicate = (Reply)await caller.ReceiveAsync(TestNode.Patience);
+        Assert.Equal((3, new Busy("waiting for memory")), (duplicate.Attempt, duplicate.Body));
+        await script.TerminateAsync();
+        Assert.True(await caller.ReceiveAsync(TestNode.Patience) is Reply { Attempt: 2, Body: not Busy });
+    }
+
     [Fact]
     public async Task A_throttled_program_continues_when_its_limit_is_raised()
     {
