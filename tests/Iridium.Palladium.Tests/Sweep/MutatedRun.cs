@@ -50,7 +50,7 @@ internal sealed class MutatedRun
         NativeFunction[] own =
         [
             new("vary", "site, value", Vary),
-            new("vary_pick", "count", (ref call) => _random.Next((int)call.Integer(0))),
+            new("vary_pick", "count", (ref call) => _random.Next((int)Math.Clamp(call.Integer(0), 1, int.MaxValue))),
             new("vary_recent", "", (ref call) => new ListObject(call.Meter, [.. _recent])),
             new("vary_note", "value", Note),
         ];
