@@ -334,6 +334,7 @@ internal sealed partial class FunctionCompiler
     {
         int value = Temporary();
         Emit(Opcode.Getglobal, value, d: Image.Global(_module.GlobalsNumber, "__name__"));
+        if (_module.AccumulatesGlobals) Emit(Opcode.Check, value, d: StringConstant("__name__"));
         Store("__module__", value);
         LoadConstant(_frame.QualifiedName, value);
         Store("__qualname__", value);

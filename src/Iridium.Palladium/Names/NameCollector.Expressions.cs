@@ -340,6 +340,7 @@ internal sealed partial class NameCollector
     private void CheckAsyncComprehension(Span span)
     {
         Scope frame = _scope.Frame;
-        if (frame.Kind != ScopeKind.Generator && !frame.IsAsync) errors.Add(span, ErrorMessages.AsyncComprehension);
+        if (frame.Kind == ScopeKind.Generator) frame.IsAsync = true;
+        else if (!frame.IsAsync) errors.Add(span, ErrorMessages.AsyncComprehension);
     }
 }

@@ -49,7 +49,7 @@ internal static class NameResolver
         for (Scope? around = scope.Parent; around is not null; around = around.Parent)
         {
             if ((around.UseOf(name) & NameUse.Global) != 0 && around.HasVariables) return null;
-            bool visible = around.HasVariables || name == ClassCell && scope.HasVariables;
+            bool visible = around.HasVariables || name == ClassCell && scope.HasVariables && around != scope.Frame;
             if (visible && around.Variables.TryGetValue(name, out Variable? variable)) return variable;
         }
         return null;

@@ -17,8 +17,9 @@ internal sealed class ReferenceSearch(long allowance)
         _budget = Math.Min(MaxBudget, _budget + allowance);
         if (_budget <= 0) return null;
         long debt = machine.Meter.Debt;
-        machine.ChargeForFrames();
-        if (MemoryCounter.Finds(machine, isWanted)) return true;
+        bool isFound = false;
+        MemoryCounter.Search(machine, item => isFound |= isWanted(item));
+        if (isFound) return true;
         _budget -= machine.Meter.Debt - debt;
         return false;
     }

@@ -24,6 +24,7 @@ public sealed class InstructionWorkTests
         def refuse():
             try: bytes((16 << 20) - 1000)
             except MemoryError: pass
+        def search(): int.__subclasses__()
         ballast = bytes(200_000)
         """;
 
@@ -45,6 +46,7 @@ public sealed class InstructionWorkTests
     [Theory]
     [InlineData("refuse")]
     [InlineData("drop")]
+    [InlineData("search")]
     public void A_walk_of_the_heap_charges_for_a_deep_stack(string work)
     {
         Assert.InRange(PriceAt(5000) - PriceAt(0), 10_000, long.MaxValue);

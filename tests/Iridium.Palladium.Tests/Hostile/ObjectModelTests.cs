@@ -73,6 +73,67 @@ public sealed class ObjectModelTests
         Assert.InRange(Snapshot.Take(machine).Length, 500_000, 3 << 20);
     }
 
+    [Fact]
+    public void A_program_cannot_hide_memory_in_a_function_of_the_prelude() => Run("""
+        import copy
+        class A: x = int
+        copy.special(A(), 'x').__func__.hidden = 1
+        assert not vars(copy.special(A(), 'x').__func__)
+        """);
+
+    [Fact]
+    public void Lookups_cost_fuel_in_classes_whose_names_crowd_one_bucket()
+    {
+        Assert.InRange(PriceWith("bucket(name) == bucket('x')") - PriceWith("bucket(name) % 2"), 3000, long.MaxValue);
+
+        static long PriceWith(string condition)
+        {
+            string classes = $$"""
+                def bucket(name): return (hash(name) * 0x9E3779B97F4A7C15 >> 32) & 63
+                names = [name for name in map('n{}'.format, range(4000)) if {{condition}}][:12]
+                A = object
+                for i in range(8): A = type('A', (A,), dict.fromkeys(names))
+                a = A(); a.x = 1
+                """;
+            return Run($"{classes}\nfor i in range(1000): a.x").FuelUsed - Run(classes).FuelUsed;
+        }
+    }
+
+    [Fact]
+    public void A_long_chain_costs_fuel_sooner_in_a_large_table()
+    {
+        // About 16 of these keys share each bucket that they use.
+        const string Table = "keys = set(range(0, 1 << 52, 1 << 36))";
+        Assert.InRange(PriceOf("range(1 << 56, (1 << 56) + (1000 << 36), 1 << 36)") - PriceOf("range(-1000, 0)"), 5000, long.MaxValue);
+
+        static long PriceOf(string absent) => Run($"{Table}\nfor key in {absent}: key in keys").FuelUsed;
+    }
+
+    [Fact]
+    public void An_exception_is_thrown_into_a_deep_chain_of_awaitables() => Run("""
+        import sys
+        sys.setrecursionlimit(100000)
+        class Awaitable:
+            def __init__(self, n): self.n = n
+            def __await__(self): return descend(self.n - 1).__await__() if self.n else iter([1, 2])
+        async def descend(n): await Awaitable(n)
+        chain = descend(20000); chain.send(None)
+        try: chain.throw(ValueError())
+        except ValueError: pass
+        else: assert False
+        """);
+
+    [Fact]
+    public void Creating_the_annotations_of_a_class_keeps_cached_lookups_right() => Run("""
+        for count in range(12):
+            A = type('A', (), {}); A.gone = 0; A.x = 'x'
+            for i in range(count): setattr(A, f'a{i}', 'other')
+            del A.gone
+            def get(): return A.x
+            get(); A.__annotations__
+            assert get() == 'x'
+        """);
+
     private static Machine Run(string source)
     {
         Machine machine = Start(source);

@@ -24,8 +24,7 @@ internal static class SysMembers
         { "cancel_import", "name, /", ImportMembers.Cancel },
         { "variables", "module, /", Variables },
         { "calls", "source=None, /", Calls },
-        { "special", "value, name, /", static (ref call) =>
-            call.Machine.FindMember(call[0], call.Name(1)) is { IsBound: true } member ? member : Value.None },
+        { "special", "value, name, /", Special },
         { "copy_iterator", "value, /", static (ref call) =>
             call[0].Ref is IteratorObject iterator ? iterator.Copy() : Value.None },
         { "suggestion", "name, owner, /", Suggest },
@@ -33,6 +32,14 @@ internal static class SysMembers
         { "recursion_limit", "", static (ref call) => (long)call.Machine.RecursionLimit },
         { "set_recursion_limit", "limit, /", SetRecursionLimit },
     };
+
+    /// <summary>Finds a special method. The machine's own prelude functions are in no snapshot, so the program gets a copy of one.</summary>
+    private static Value Special(ref NativeCall call)
+    {
+        Value member = call.Machine.FindMember(call[0], call.Name(1));
+        if (member.Ref is not BoundMethod { Function.Ref: FunctionObject function } method) return member.IsBound ? member : Value.None;
+        return new BoundMethod(call.Meter.TakeObject(new FunctionObject(function.Body, function.Cells)), method.Self);
+    }
 
     private static Value Modules(ref NativeCall call)
     {

@@ -98,7 +98,7 @@ internal static class TypeMembers
             return call.Raise(ErrorKind.AttributeError, $"type object '{type.Name}' has no attribute '__annotations__'");
         if (members.Get("__annotations__") is { IsBound: true } known) return known;
         var none = new DictObject(call.Meter);
-        members.Set(call.Meter, "__annotations__", none);
+        call.Machine.SetOwn(type, "__annotations__", none);
         return none;
     }
 
@@ -112,7 +112,7 @@ internal static class TypeMembers
         if (type.IsBuiltIn && type != Classes.Object)
         {
             List<HeapObject> live = [.. Classes.ByName.Values.OrderBy(one => one.Name, StringComparer.Ordinal)];
-            call.Work(MemoryCounter.Count(call.Machine, live.Add) / 64);
+            MemoryCounter.Search(call.Machine, live.Add);
             found = live.OfType<ClassObject>().Where(one => one.Bases.Contains(type) && one != Classes.Record);
         }
         return new ListObject(call.Meter, [.. found.Select(subclass => (Value)subclass)]);

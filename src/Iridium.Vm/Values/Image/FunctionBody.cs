@@ -174,13 +174,11 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     /// </summary>
     public int KeptAt(int instruction) => _kept is null ? Registers : _kept[instruction];
 
-    /// <summary>Returns a copy of the registers in which dead ones are unbound.</summary>
-    public Value[] KeepLive(Value[] registers, int instruction)
+    /// <summary>Unbinds the registers that a generator does not keep at an instruction.</summary>
+    public void ClearDead(Value[] registers, int instruction)
     {
-        Value[] kept = [.. registers];
-        for (int register = Variables; register < kept.Length; register++)
-            if (!IsKept(instruction, register)) kept[register] = default;
-        return kept;
+        for (int register = Variables; register < registers.Length; register++)
+            if (!IsKept(instruction, register)) registers[register] = default;
     }
 
     /// <summary>Returns the source position of an instruction.</summary>

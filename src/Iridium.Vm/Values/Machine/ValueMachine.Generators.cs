@@ -105,11 +105,15 @@ public sealed unsafe partial class ValueMachine
             Value inner = Register(Next->B);
             if (exception.Class == Classes.Of(ErrorKind.GeneratorExit) && inner.Ref is not AsyncStepObject)
                 return Invoke(ReturnKind.Delegate, PreludeFunction("close_and_raise"), [inner, exception]);
-            if (inner.Ref is not GeneratorObject { IsCompleted: false } within)
-                return FindMember(inner, "throw") is { IsBound: true } method
-                    ? Invoke(ReturnKind.Delegate, method, [inner, exception])
-                    : Throw(exception);
-            (kind, generator) = (ReturnKind.Delegate, within);
+            if (inner.Ref is AsyncStepObject { IsUnderWay: true } step) inner = step.Generator;
+            else if (inner.Ref is not GeneratorObject { IsCompleted: false })
+            {
+                if (FindMember(inner, "throw") is not { IsBound: true } method) return Throw(exception);
+                // A native method can lead back here without a frame.
+                using Meter.NestingScope scope = Meter.Nest(LevelsOfCall);
+                return Invoke(ReturnKind.Delegate, method, [inner, exception]);
+            }
+            (kind, generator) = (ReturnKind.Delegate, (GeneratorObject)inner.Ref!);
         }
     }
 

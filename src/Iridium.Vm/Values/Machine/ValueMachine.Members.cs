@@ -403,7 +403,7 @@ public sealed unsafe partial class ValueMachine
                 return Value.None;
             case ClassObject { IsBuiltIn: false } type when type.Attributes!.Find(name) is >= 0 and var index:
                 type.Attributes.RemoveAt(Meter, index);
-                type.OnMembersChanged(Meter, name);
+                type.OnMembersChanged(Meter, name, isResized: true);
                 InvalidateMembers();
                 return Value.None;
             case ClassObject { IsBuiltIn: true } type:
@@ -431,7 +431,7 @@ public sealed unsafe partial class ValueMachine
         Value before = type.Attributes!.Get(name);
         type.Attributes.Set(Meter, name, value);
         if (name == "__module__") type.Module = value.String ?? "";
-        type.OnMembersChanged(Meter, name);
+        type.OnMembersChanged(Meter, name, isResized: !before.IsBound);
         if (!before.IsBound || InvalidatesCaches(before) || InvalidatesCaches(value)) InvalidateMembers();
     }
 

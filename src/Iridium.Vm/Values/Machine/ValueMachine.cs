@@ -76,6 +76,9 @@ public sealed unsafe partial class ValueMachine
             InvalidateLookups();
             // The caches hold shapes and methods, and through them classes that the count does not reach.
             DropInlineCaches();
+            // No count includes these functions, so whatever a program may have attached to one must not outlive its own references.
+            _prelude.Clear();
+            _usedPrelude = null;
             if (Singletons?.Find(CacheName) is >= 0 and var cache) Singletons.RemoveAt(Meter, cache);
             return MemoryCounter.Count(this);
         };

@@ -68,9 +68,11 @@ internal sealed class GeneratorObject : HeapObject
         fields.Visit(ref HasStarted);
         fields.Visit(ref Instruction);
         // While the generator runs, its registers are in a frame.
-        if (!fields.IsReading)
-            Registers = IsCompleted || IsRunning && !((ObjectVisitor)fields).Machine.IsResumable(this)
-                ? new Value[Registers.Length] : Body.KeepLive(Registers, Instruction);
+        if (!fields.IsReading && !IsCompleted)
+        {
+            if (IsRunning && !((ObjectVisitor)fields).Machine.IsResumable(this)) Registers = new Value[Registers.Length];
+            else Body.ClearDead(Registers, Instruction);
+        }
         fields.Visit(ref Registers!);
         if (fields.IsReading && (Registers is null || !IsCompleted
             && (Registers.Length != Body.Registers || (uint)Instruction >= (uint)Body.Code.Length)))

@@ -139,7 +139,7 @@ internal abstract partial class HashTable
         Entry[] entries = _entries;
         int index = buckets[hash & (buckets.Length - 1)] - 1;
         for (int steps = 0; index >= 0 && entries[index].Hash != hash; index = entries[index].Next - 1)
-            if (++steps == FreeSteps) return Undecided;
+            if (++steps >= FreeStepsInLarge && steps == FreeChain) return Undecided;
         return index;
     }
 }

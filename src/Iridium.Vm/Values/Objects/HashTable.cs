@@ -18,6 +18,9 @@ internal abstract partial class HashTable : HeapObject
     /// <summary>Longer chains cost fuel, because keys can be crafted to collide.</summary>
     private const int FreeSteps = 16;
 
+    /// <summary>The same in a table of more than <see cref="CachedBuckets"/>, where each step can miss the processor's caches.</summary>
+    private const int FreeStepsInLarge = 4, CachedBuckets = 1 << 14;
+
     /// <summary>Hashing a longer string costs fuel.</summary>
     private const int FreeLength = 63;
 
@@ -25,7 +28,7 @@ internal abstract partial class HashTable : HeapObject
     /// Strings that one bucket may hold. They come first in its chain, so a lookup by name needs no meter, whatever other keys
     /// collide with it. Only keys crafted against the hash function reach this number.
     /// </summary>
-    private const int MaxStringsInBucket = 32;
+    private const int MaxStringsInBucket = 16;
 
     private Entry[] _entries = [];
     private bool _hasLinkedStrings;
@@ -52,6 +55,8 @@ internal abstract partial class HashTable : HeapObject
     internal int Seed => _seed;
 
     internal override DictObject? Attributes { get; set; }
+
+    private int FreeChain => _buckets?.Length > CachedBuckets ? FreeStepsInLarge : FreeSteps;
 
     /// <summary>
     /// The exclusive upper bound of entry indexes. To enumerate, go from 0 to this value and skip indexes where
@@ -121,6 +126,20 @@ internal abstract partial class HashTable : HeapObject
         return -1;
     }
 
+    /// <summary>Returns an upper bound of the links that <see cref="Find(string)"/> follows, which is exact for a small table.</summary>
+    [Bounded("It reads at most 64 buckets of MaxStringsInBucket strings.")]
+    internal int FindLongestStringChain()
+    {
+        if (_buckets is not { Length: <= 64 } buckets) return _buckets is null ? 0 : MaxStringsInBucket;
+        int longest = 0;
+        for (int bucket = 0; bucket < buckets.Length; bucket++)
+        {
+            LinkAfterStrings(bucket, out int strings);
+            longest = Math.Max(longest, strings);
+        }
+        return longest;
+    }
+
     /// <summary>
     /// Returns the first index after <paramref name="after"/> (initially -1) whose key has the given hash, or -1. Used
     /// for keys with user-defined equality.
@@ -131,7 +150,7 @@ internal abstract partial class HashTable : HeapObject
         if (_buckets is null) return Scan(after + 1, folded);
         int index = (after < 0 ? _buckets[folded & (_buckets.Length - 1)] : _entries[after].Next) - 1;
         for (int steps = 0; index >= 0 && _entries[index].Hash != folded; index = _entries[index].Next - 1)
-            if (++steps > FreeSteps) meter.Work(1);
+            if (++steps > FreeChain) meter.Work(1);
         return index;
     }
 
@@ -316,7 +335,7 @@ internal abstract partial class HashTable : HeapObject
         int at = buckets is null ? Scan(0, hash) : buckets[hash & (buckets.Length - 1)] - 1;
         for (int steps = 1; at >= 0; steps++, at = buckets is null ? Scan(at + 1, hash) : entries[at].Next - 1)
         {
-            if (steps > FreeSteps) meter.Work(1);
+            if (steps > FreeChain) meter.Work(1);
             if (entries[at].Hash != hash) continue;
             index = at;
             if (!PlainData.TryEquals(meter, entries[at].Key, key, out bool equal)) return false;
@@ -411,7 +430,7 @@ internal abstract partial class HashTable : HeapObject
     {
         ref int link = ref BucketOf(hash);
         for (int steps = 0; link - 1 != index; link = ref _entries[link - 1].Next)
-            if (++steps > FreeSteps) meter.Work(1);
+            if (++steps > FreeChain) meter.Work(1);
         link = _entries[index].Next;
     }
 

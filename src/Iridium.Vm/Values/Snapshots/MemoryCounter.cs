@@ -48,11 +48,11 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
         return counter._bytes;
     }
 
-    public static bool Finds(ValueMachine machine, Predicate<HeapObject> isWanted)
+    /// <summary>Passes every reachable object to a callback, at the program's expense.</summary>
+    public static void Search(ValueMachine machine, Action<HeapObject> met)
     {
-        bool isFound = false;
-        machine.Meter.Work(Count(machine, item => isFound |= isWanted(item)) / 64);
-        return isFound;
+        machine.ChargeForFrames();
+        machine.Meter.Work(Count(machine, met) / 64);
     }
 
     /// <summary>Marks every object that the program can reach.</summary>

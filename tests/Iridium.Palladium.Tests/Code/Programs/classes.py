@@ -180,3 +180,10 @@ try:
     print([item for item in Source()])
 except TypeError as error:
     print(error)
+
+
+class WithoutCell:
+    try:
+        found = [__class__ for _ in (1,)]
+    except NameError:
+        print("a comprehension in a class body has no __class__")

@@ -77,3 +77,14 @@ print(Body.end, sys.modules[__name__].report[-2:])
 report += "e"
 print(globals()["report"][-2:])
 report += "g"
+
+
+__name__ += "x" * 300
+__name__ += "y"
+
+
+class Named:
+    pass
+
+
+print(type(Named.__module__), len(Named.__module__))

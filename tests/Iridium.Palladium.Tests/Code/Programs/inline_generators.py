@@ -117,3 +117,14 @@ attempt(lambda: set(x for x in pair))
 attempt(lambda: dict((x, 1) for x in pair))
 attempt(lambda: min((x for x in pair), key=lambda x: next(iter(()))))
 attempt(while_handling)
+
+
+async def numbers():
+    yield 1
+
+
+# An asynchronous comprehension makes the generator expression around it asynchronous.
+try:
+    list([item async for item in numbers()] for _ in (1,))
+except TypeError as error:
+    print(error)
