@@ -1,5 +1,6 @@
 """Idioms for LinearWorkTests. Each takes CPython a time that is linear in n, or n log n, except `drain_a_set` and `oldest_value`."""
 import array, bisect, collections, contextlib, contextvars, csv, functools, hashlib, heapq, html.parser, io, itertools, json, queue, random, re, struct
+import asyncio, codecs, dataclasses, difflib, enum, fractions, inspect, json.decoder, logging, reprlib, statistics, sys, typing, unittest, warnings
 import weakref, zlib
 from xml.etree import ElementTree
 
@@ -14,6 +15,11 @@ class Key:
             yield
         finally:
             pass
+
+
+class EqualKey(Key):
+    __hash__ = Key.__hash__
+    def __eq__(self, other): return self.number == other.number
 
 
 def overwrite_text(n):
@@ -509,3 +515,247 @@ def weak_dictionary(n):
     for i in range(n):
         d[i] = kept[i]
         d[i // 2], len(d)
+
+
+def subtract_a_large_set(n):
+    big, table, derived = set(range(n)), dict.fromkeys(range(n)), type("Derived", (set,), {})(range(n))
+    for i in range(n):
+        small = {i, -1}
+        small -= big
+        small.difference_update(big, derived)
+        small.difference(table), small.difference(big, big), small.issubset(derived), small - table.keys()
+
+
+def intersect_several_sets(n):
+    big = set(range(n))
+    for i in range(n):
+        big.intersection({i}, [i])
+
+
+def toggle_in_a_large_set(n):
+    big = set(range(n))
+    for i in range(n):
+        big.symmetric_difference_update([i])
+        big.symmetric_difference_update(key for key in [i])
+
+
+def sets_of_objects_that_compare_themselves(n):
+    big = set(map(EqualKey, range(n)))
+    for i in range(n):
+        small = {EqualKey(i)}
+        small & big, big & small, small - big, small.issubset(big), small.isdisjoint(big), big.intersection(small, iter(small))
+        big ^= small
+        big ^= small
+        {EqualKey(i)}.difference_update(big)
+
+
+def first_key_decides(n):
+    items, d, e = list(range(n)), dict.fromkeys(range(n)), dict.fromkeys(range(-1, n - 1))
+    for i in range(n):
+        {0}.isdisjoint(items), {1}.issuperset(range(n)), d.keys().isdisjoint(e.keys()), e.keys().__le__(d.keys())
+
+
+def large_view_and_any_iterable(n):
+    d = dict.fromkeys(range(n))
+    for i in range(n):
+        d.keys() & iter([i]), d.keys() & {i: 1}, d.items() & "a", d.keys().isdisjoint(range(2))
+
+
+def hash_of_a_derived_frozenset(n):
+    key = type("Derived", (frozenset,), {"__hash__": lambda self: frozenset.__hash__(self)})(range(n))
+    for i in range(n):
+        hash(key)
+
+
+def match_after_a_longer_string(n):
+    re.search("x", "word 😀 " * 10 * n)
+    for match in re.finditer(r"\w+", "word 😀 " * n):
+        pass
+
+
+def match_several_strings_in_turn(n):
+    p, a, b, c = re.compile(r"\w+"), "word 😀 " * n, "name 😀 " * n, "text 😀 " * n
+    for first, second in zip(p.finditer(a), p.finditer(b)):
+        p.match(c, first.start())
+
+
+def match_pieces_of_a_string(n):
+    for line in re.finditer(".+", ("😀" * 130 + "\n") * n):
+        for _ in range(10):
+            re.match("a", line[0])
+
+
+def first_xml_element(n):
+    root = ElementTree.Element("a")
+    for i in range(n):
+        ElementTree.SubElement(ElementTree.SubElement(root, "{n}b-c", id="1"), "d")
+    for i in range(n // 10):
+        root.find("{n}b-c"), root.findtext("*/d"), root.find(".//d"), root.find("*[@id='1']"), root.find(".[{n}b-c]"), next(root.iterfind("*"))
+
+
+def wake_the_getters_of_a_queue(n):
+    async def main():
+        q = asyncio.Queue()
+        tasks = [asyncio.create_task(q.get()) for _ in range(n)]
+        await asyncio.sleep(0)
+        for i in range(n):
+            q.put_nowait(i)
+        await asyncio.gather(*tasks)
+    asyncio.run(main())
+
+
+def release_a_semaphore_in_a_burst(n):
+    async def main():
+        semaphore = asyncio.Semaphore(0)
+        tasks = [asyncio.create_task(semaphore.acquire()) for _ in range(2 * n)]
+        await asyncio.sleep(0)
+        for i in range(n):
+            tasks[i].cancel()
+        for i in range(n):
+            semaphore.release()
+        await asyncio.wait(tasks)
+    asyncio.run(main())
+
+
+def notify_one_at_a_time(n):
+    async def wait(condition):
+        async with condition:
+            await condition.wait()
+
+    async def main():
+        condition = asyncio.Condition()
+        tasks = [asyncio.create_task(wait(condition)) for _ in range(n)]
+        await asyncio.sleep(0)
+        async with condition:
+            for i in range(n):
+                condition.notify(1)
+        await asyncio.gather(*tasks)
+    asyncio.run(main())
+
+
+def clean_up_tasks_in_turn(n):
+    async def work(lock):
+        try:
+            await asyncio.Event().wait()
+        finally:
+            async with lock:
+                await asyncio.sleep(0)
+
+    async def main():
+        lock = asyncio.Lock()
+        for i in range(n):
+            asyncio.create_task(work(lock))
+        await asyncio.sleep(0)
+    asyncio.run(main())
+
+
+def ranked_correlation(n):
+    statistics.correlation(range(n), [i * 7 % 100 for i in range(n)], method="ranked")
+
+
+def write_many_columns(n):
+    row = dict.fromkeys(map(str, range(n)), 1)
+    csv.DictWriter(io.StringIO(), list(row)).writerow(row)
+
+
+def read_many_quoted_columns(n):
+    next(csv.reader([f'"{"a" * 100}",' * n], escapechar="\\"))
+
+
+def sniff_without_a_delimiter(n):
+    with contextlib.suppress(csv.Error):
+        csv.Sniffer().sniff("a\nb\nc\n" * (n // 3))
+
+
+def scan_json_strings(n):
+    s = f'"{"a" * 98}"' * n
+    for i in range(n):
+        json.decoder.scanstring(s, 100 * i + 1)
+
+
+def random_items_of_other_sequences(n):
+    a = collections.deque(range(n))
+    for i in range(n):
+        random.sample(a, 2), random.choices(a, k=2)
+
+
+def sample_with_counts(n):
+    random.sample(range(n), n, counts=[2] * n)
+
+
+def views_of_a_user_dict(n):
+    d = collections.UserDict.fromkeys(range(n))
+    for i in range(n):
+        d.keys() & {i}, {i} - d.keys(), d.keys() <= {i}, None in d.values(), d.keys().isdisjoint(d)
+
+
+def abstract_sets(n):
+    kept = list(map(Key, range(n)))
+    big, small = weakref.WeakSet(kept), weakref.WeakSet(kept[:1])
+    big - big
+    for i in range(n):
+        small - big, big <= small, small >= big, big.isdisjoint(kept)
+
+
+def small_and_large_counters(n):
+    big, small = collections.Counter(range(n)), collections.Counter([1])
+    for i in range(n):
+        big <= small, big == small, small & big
+        small &= big
+
+
+def nearest_of_many_scopes(n):
+    scopes = collections.ChainMap(*[{i: i} for i in range(n)])
+    for i in range(n):
+        0 in scopes
+
+
+def large_enum(n):
+    enum.Enum("Code", {f"A{i}": i for i in range(n)})
+
+
+def large_literal(n):
+    typing.Literal[tuple(range(n))]
+
+
+def large_dataclass(n):
+    dataclasses.make_dataclass("Row", [f"a{i}" for i in range(n)])
+
+
+def many_loggers(n):
+    for i in range(n):
+        logging.getLogger(f"{n}.{i}.child"), logging.getLogger(f"{n}.{i}")
+
+
+def repeat_a_warning_filter(n):
+    for i in range(n):
+        warnings.filterwarnings("ignore", "other")
+        warnings.simplefilter("ignore", append=True)
+        warnings.warn("this")
+
+
+def compare_counts(n):
+    unittest.TestCase().assertCountEqual(range(n), reversed(range(n)))
+
+
+def long_docstring(n):
+    inspect.cleandoc("  line\n" * n)
+
+
+def read_a_long_line_in_parts(n):
+    reader = codecs.getreader("utf-8")(io.BytesIO(b"a" * 200 * n))
+    for i in range(n):
+        reader.read(200)
+
+
+def summarize_long_values(n):
+    s, a = "a" * 100 * n, array.array("b", bytes(n))
+    b = a[1:]
+    for i in range(n):
+        reprlib.repr(s), sys.getsizeof(s), a == b, difflib.get_close_matches("a", [s])
+
+
+def small_steps_from_a_huge_fraction(n):
+    x = fractions.Fraction(3, 5) ** (10 * n)
+    for i in range(10):
+        x + fractions.Fraction(1, 10), x * 2, x / 3, -x

@@ -69,6 +69,7 @@ public sealed class ParserAndRecordTests
     [InlineData("""import json; json.loads('[' + '{"key": 1}, ' * 20 + '{}]', object_hook=len)""")]
     [InlineData("""import json; json.loads('[' + '{"key": 1}, ' * 20 + '{}]', parse_int=len)""")]
     [InlineData("""import json; json.loads('[' + '{"key": 1}, ' * 11000 + '{}]')""")]
+    [InlineData("import re\ntexts = ['a😀' * 90 * (1 + i % 3) for i in range(10)]\nfor i in range(60): re.match('a', texts[i * i % 13 % 10])")]
     public void A_restored_operation_is_charged_the_same(string source)
     {
         VerifiedImage image = Compile(source);

@@ -16,4 +16,22 @@ public sealed class RegexLimitTests
             Assert.Equal(Stop.OutOfFuel, Interpreter.Instance.Run(machine, fuel: 100_000, []).Stop);
         Assert.InRange(machine.FuelUsed, 1_900_000, 2_200_000);
     }
+
+    /// <summary>Each attempt runs fewer simple instructions than make a batch.</summary>
+    [Theory]
+    [InlineData("('(?:' + 'a' * 31 + ')') * 62 + 'b'", 40)]
+    [InlineData("'.' * 62 + 'b'", 6)]
+    [InlineData("'(?i)' + 'a' * 61 + 'b'", 6)]
+    public void A_failed_attempt_pays_for_its_instructions(string pattern, int leastPerAttempt)
+    {
+        Assert.InRange(FuelOf(20_000) - FuelOf(10_000), 10_000 * leastPerAttempt, long.MaxValue);
+
+        long FuelOf(int length)
+        {
+            PythonScript script = PythonScript.Compile($"import re\nre.search({pattern}, 'a' * {length})");
+            var machine = new Machine(Verifier.Verify(script.Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
+            Assert.Equal(Stop.Halted, Interpreter.Instance.Run(machine, fuel: 10_000_000, []).Stop);
+            return machine.FuelUsed;
+        }
+    }
 }

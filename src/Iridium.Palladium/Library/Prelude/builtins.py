@@ -717,8 +717,21 @@ def set_change(table, sources, adds, result):
         elif adds:
             set_update(table, source)
         else:
+            if isinstance(source, (set, frozenset)) and len(source) >= len(table):
+                source = [key for key in table if table_contains(source, key)]
             for key in source:
                 set_remove(table, key, False)
+    return result
+
+
+def set_toggle(table, source, result):
+    for key in set_like(set(), source):
+        hashed = hash(key)
+        index = find_hashed(table, key, hashed)
+        if index < 0:
+            _add_hashed(table, key, hashed, None)
+        else:
+            _remove_at(table, index)
     return result
 
 
@@ -735,17 +748,23 @@ def set_like(table, keys):
     return frozenset(members) if isinstance(table, frozenset) else members
 
 
+def table_of(keys):
+    return keys if isinstance(keys, (set, frozenset)) or type(keys) is dict else set_like(set(), keys)
+
+
 def set_union(left, right):
     return set_like(left, [*left] + [key for key in right])
 
 
 def set_intersection(left, right):
-    others = set_like(set(), right)
+    others = table_of(right)
+    if len(others) < len(left) // 16:
+        return set_like(left, [key for key in others if table_contains(left, key)])
     return set_like(left, [key for key in left if table_contains(others, key)])
 
 
 def set_difference(left, right):
-    others = set_like(set(), right)
+    others = table_of(right)
     return set_like(left, [key for key in left if not table_contains(others, key)])
 
 
@@ -756,13 +775,15 @@ def set_symmetric_difference(left, right):
 
 
 def set_combine_all(table, others, method):
-    result = table.copy()
+    combine = getattr(frozenset if isinstance(table, frozenset) else set, method)
     for other in others:
-        result = getattr(result, method)(other)
-    return result
+        table = combine(table, other)
+    return table
 
 
 def set_is_disjoint(table, other):
+    if isinstance(other, (set, frozenset)) and len(other) > len(table):
+        table, other = other, table
     for key in other:
         if table_contains(table, key):
             return False
@@ -770,7 +791,7 @@ def set_is_disjoint(table, other):
 
 
 def set_is_subset(table, other):
-    others = set_like(set(), other)
+    others = table_of(other)
     for key in table:
         if not table_contains(others, key):
             return False

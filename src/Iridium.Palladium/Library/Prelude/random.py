@@ -25,7 +25,7 @@ def random_shuffle(generator, items):
 def random_sample(generator, population, count):
     if isinstance(population, (set, frozenset, dict)) or not hasattr(population, "__getitem__"):
         raise TypeError("Population must be a sequence.  For dicts or sets, use sorted(d).")
-    return generator.sample([population[index] for index in range(len(population))], count)
+    return [population[index] for index in generator.sample(range(len(population)), count)]
 
 
 def random_sample_counted(generator, population, count, counts):
@@ -37,16 +37,10 @@ def random_sample_counted(generator, population, count, counts):
         raise TypeError("Counts must be integers")
     if total <= 0:
         raise ValueError("Total of counts must be greater than zero")
-    result = []
-    for place in generator.sample(range(total), count):
-        index = 0
-        while place >= counts[index]:
-            place -= counts[index]
-            index += 1
-        result.append(population[index])
-    return result
+    for index in range(1, len(counts)):
+        counts[index] += counts[index - 1]
+    return [population[bisect_items(counts, place, 0, None, None, True, False)] for place in generator.sample(range(total), count)]
 
 
 def random_choices(generator, population, weights, sums, count):
-    items = [population[index] for index in range(len(population))]
-    return generator.choices(items, weights, cum_weights=sums, k=count)
+    return [population[index] for index in generator.choices(range(len(population)), weights, cum_weights=sums, k=count)]

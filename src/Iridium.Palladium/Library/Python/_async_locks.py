@@ -3,9 +3,10 @@ from _collections import deque
 from _loop import CancelledError, Future
 
 
-async def wait_in(waiting, pass_on=None):
+async def wait_in(waiting, pass_on=None, future=None):
     """Waits in a queue until its future is set. A waiter that is cancelled after that passes its turn on."""
-    future = Future()
+    future = future or Future()
+    future._is_queued = True
     waiting.append(future)
     try:
         await future
@@ -14,11 +15,15 @@ async def wait_in(waiting, pass_on=None):
             pass_on()
         raise
     finally:
-        waiting.remove(future)
+        if future._is_queued:
+            waiting.remove(future)
 
 
 def wake_next(waiting):
-    for future in waiting:
+    """Takes waiters out of the queue at once, so that waking many does not pass the same ones again and again."""
+    while waiting:
+        future = waiting.popleft()
+        future._is_queued = False
         if not future.done():
             future.set_result(None)
             return True
@@ -26,7 +31,8 @@ def wake_next(waiting):
 
 
 def _described(waited, state):
-    waiters = f", waiters:{len(waited._waiters)}" if waited._waiters else ""
+    count = len(waited._waiters) + getattr(waited, "_woken", 0)
+    waiters = f", waiters:{count}" if count else ""
     return f"{object.__repr__(waited)[:-1].replace(__name__, 'asyncio.locks')} [{state}{waiters}]>"
 
 
@@ -48,18 +54,21 @@ class Semaphore(_Guard):
             raise ValueError("Semaphore initial value must be >= 0")
         self._value = value
         self._waiters = deque()
+        self._woken = 0                        # waiters that have a slot and have not resumed yet
 
     def locked(self):
         return self._is_taken()
 
     def _is_taken(self):
-        return self._value == 0 or any(not future.cancelled() for future in self._waiters)
+        return self._value == 0 or self._woken > 0
 
     async def acquire(self):
         if self._is_taken():
+            future = Future()
             try:
-                await wait_in(self._waiters, self._give_back)
+                await wait_in(self._waiters, self._give_back, future)
             finally:
+                self._woken -= future._state == "finished"
                 self._hand_out()
         else:
             self._value -= 1
@@ -69,6 +78,7 @@ class Semaphore(_Guard):
         """Reserves a slot for each waiter that is woken."""
         while self._value and wake_next(self._waiters):
             self._value -= 1
+            self._woken += 1
 
     def _give_back(self):
         self._value += 1
@@ -117,10 +127,11 @@ class Event:
     def clear(self): self._value = False
 
     def set(self):
-        self._value = True
-        for future in self._waiters:
-            if not future.done():
-                future.set_result(True)
+        if not self._value:
+            self._value = True
+            for future in self._waiters:
+                if not future.done():
+                    future.set_result(True)
 
     async def wait(self):
         if not self._value:
@@ -163,8 +174,8 @@ class Condition(_Guard):
     def notify(self, n=1):
         if not self.locked():
             raise RuntimeError("cannot notify on un-acquired lock")
-        for future in [future for future in self._waiters if not future.done()][:n]:
-            future.set_result(None)
+        while n > 0 and wake_next(self._waiters):
+            n -= 1
 
     def notify_all(self):
         self.notify(len(self._waiters))

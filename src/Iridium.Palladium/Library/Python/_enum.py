@@ -65,7 +65,7 @@ class EnumDict(dict):
     member_names = property(lambda self: self._member_names[:])
 
     def __setitem__(self, name, value):
-        if name in self._member_names:
+        if name in self and name in self._member_names:
             raise TypeError(f"{name!r} already defined as {self[name]!r}")
         if name in self.ignored:
             pass

@@ -21,23 +21,24 @@ class _SetView:
     def __eq__(self, other):
         return len(self) == len(other) and self <= other if hasattr(other, "isdisjoint") else NotImplemented
 
-    def __le__(self, other): return all([item in other for item in self])
-    def __ge__(self, other): return all([item in self for item in other])
+    def __le__(self, other): return all(item in other for item in self)
+    def __ge__(self, other): return all(item in self for item in other)
     def __lt__(self, other): return len(self) < len(other) and self <= other
     def __gt__(self, other): return len(self) > len(other) and self >= other
-    def __rsub__(self, other): return set(other) - set(self)
-    def isdisjoint(self, other): return not any([item in self for item in other])
+    def __rsub__(self, other): return {item for item in other if item not in self}
+    def isdisjoint(self, other): return not any(item in self for item in other)
 
     __hash__ = None
 
     def __and__(self, other):
-        return set(self) & set(other)
+        return {item for item in other if item in self}
 
     def __or__(self, other):
         return set(self) | set(other)
 
     def __sub__(self, other):
-        return set(self) - set(other)
+        others = other if hasattr(other, "isdisjoint") else set(other)
+        return {item for item in self if item not in others}
 
     def __xor__(self, other):
         return set(self) ^ set(other)
@@ -76,7 +77,7 @@ class ValuesView:
             yield self._mapping[key]
 
     def __contains__(self, value):
-        return any([item is value or item == value for item in self])
+        return any(item is value or item == value for item in self)
 
 
 class MappingMethods:
@@ -259,7 +260,10 @@ class ChainMap(MutableMappingMethods):
         return iter(keys)
 
     def __contains__(self, key):
-        return any([key in mapping for mapping in self.maps])
+        for mapping in self.maps:
+            if key in mapping:
+                return True
+        return False
 
     def __bool__(self):
         return any(self.maps)

@@ -8,6 +8,7 @@ _POSITION = re.compile(r"\s*(?:(-?\d+)|last\(\)\s*(?:-\s*(\d+))?)\s*")
 
 
 def select(root, path, namespaces):
+    """Returns an iterator, so that finding the first element does not search for the others."""
     if path.startswith("/"):
         raise SyntaxError("cannot use absolute path on element")
     path += "*" * path.endswith("/")
@@ -25,14 +26,27 @@ def select(root, path, namespaces):
         slashes, predicate, name = step.groups()
         position = step.end()
         if predicate is not None:
-            elements = list(filter(_predicate(predicate, namespaces or {}, parent_of), elements))
+            elements = filter(_predicate(predicate, namespaces or {}, parent_of), elements)
         elif name == "..":
-            elements = [parent for parent in dict.fromkeys(map(parent_of, elements)) if parent is not None]
+            elements = _distinct(map(parent_of, elements))
         elif name != ".":
-            matches = _tag_test(_expand(name, namespaces or {}))
-            elements = [found for element in elements for found in (element.iter() if len(slashes) > 1 else element)
-                        if matches(found.tag) and found is not element]
-    return elements if path else []
+            elements = _below(elements, _tag_test(_expand(name, namespaces or {})), is_deep=len(slashes) > 1)
+    return iter(elements if path else ())
+
+
+def _below(elements, matches, is_deep):
+    for element in elements:
+        for found in element.iter() if is_deep else element:
+            if matches(found.tag) and found is not element:
+                yield found
+
+
+def _distinct(elements):
+    seen = {None}
+    for element in elements:
+        if element not in seen:
+            seen.add(element)
+            yield element
 
 
 def _expand(name, namespaces, is_attribute=False):
@@ -66,12 +80,17 @@ def _predicate(text, namespaces, parent_of):
     name = name if name == "." else _expand(name, namespaces, is_attribute)
     matches = _tag_test(name)
 
+    def holds(value):
+        return (value == literal[1:-1]) == (operator == "=")
+
     def test(element):
         if is_attribute:
-            values = [element.get(name)] if element.get(name) is not None else []
-        else:
-            values = ["".join(one.itertext()) for one in ([element] if name == "." else element) if name == "." or matches(one.tag)]
-        return any([not operator or (value == literal[1:-1]) == (operator == "=") for value in values])
+            return (value := element.get(name)) is not None and (not operator or holds(value))
+        for one in [element] if name == "." else element:
+            if (name == "." or matches(one.tag)) and (not operator or holds("".join(one.itertext()))):
+                return True
+        return False
+
     return test
 
 

@@ -84,8 +84,9 @@ class array(_Array):
                 return holds(own, others)
         return holds(len(self), len(other))
 
-    def __eq__(self, other): return self._compare(other, operator.eq)
-    def __ne__(self, other): return self._compare(other, operator.ne)
+    def _differs_in_length(self, other): return isinstance(other, array) and len(self) != len(other)
+    def __eq__(self, other): return not self._differs_in_length(other) and self._compare(other, operator.eq)
+    def __ne__(self, other): return self._differs_in_length(other) or self._compare(other, operator.ne)
     def __lt__(self, other): return self._compare(other, operator.lt)
     def __le__(self, other): return self._compare(other, operator.le)
     def __gt__(self, other): return self._compare(other, operator.gt)

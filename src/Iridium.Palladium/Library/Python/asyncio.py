@@ -55,7 +55,13 @@ class Runner:
         left = list(self._loop._tasks)
         for task in left:
             task.cancel()
-        self._loop._run(lambda: all([task.done() for task in left]))
+
+        def have_ended():
+            while left and left[-1].done():
+                left.pop()
+            return not left
+
+        self._loop._run(have_ended)
         Task._count += 2                       # CPython's cleanup creates two tasks, which shows in the names of later ones
         self._loop.close()
 

@@ -141,6 +141,8 @@ class StreamWriter(Codec):
 class StreamReader(Codec):
     """Decodes all that is left in its stream at once."""
 
+    _place = 0                                 # how much of the next line has been read
+
     def __init__(self, stream, errors="strict"): self.stream, self.errors, self._lines = stream, errors, []
     def __getattr__(self, name): return getattr(self.stream, name)
     def __enter__(self): return self
@@ -149,19 +151,27 @@ class StreamReader(Codec):
     def __next__(self): return self.readline() or next(iter(()))
     def readlines(self, sizehint=None, keepends=True): return self.read().splitlines(keepends)
 
-    def readline(self, size=None, keepends=True):
+    def _take(self, size):
+        """Returns at most so many characters of the next line, or all of them if the size is negative."""
         self._lines = self._lines or self.decode(self.stream.read(), self.errors)[0].splitlines(True)[::-1]
-        line = self._lines.pop() if self._lines else ""
+        if not self._lines:
+            return ""
+        line, start = self._lines[-1], self._place
+        if 0 <= size < len(line) - start:
+            self._place += size
+            return line[start:self._place]
+        self._place = 0
+        return self._lines.pop()[start:]
+
+    def readline(self, size=None, keepends=True):
+        line = self._take(-1)
         return line if keepends else "".join(line.splitlines())
 
     def read(self, size=-1, chars=-1, firstline=False):
         size, parts = size if chars < 0 else chars, []
-        while size and (line := self.readline()):
-            if 0 < size < len(line):
-                self._lines.append(line[size:])
-                line = line[:size]
-            parts.append(line)
-            size -= len(line)
+        while size and (part := self._take(size)):
+            parts.append(part)
+            size -= len(part)
         return "".join(parts)
 
 

@@ -291,12 +291,12 @@ class Set(Collection):
     def __le__(self, other):
         if not isinstance(other, Set):
             return NotImplemented
-        return all([item in other for item in self])
+        return len(self) <= len(other) and all(item in other for item in self)
 
     def __ge__(self, other):
         if not isinstance(other, Set):
             return NotImplemented
-        return all([item in self for item in other])
+        return len(self) >= len(other) and all(item in self for item in other)
 
     def __eq__(self, other):
         if not isinstance(other, Set):
@@ -331,7 +331,7 @@ class Set(Collection):
     def __sub__(self, other):
         if not isinstance(other, Iterable):
             return NotImplemented
-        others = list(other)
+        others = other if isinstance(other, Set) else self._from_iterable(other)
         return self._from_iterable([item for item in self if item not in others])
 
     def __rsub__(self, other):
@@ -350,7 +350,7 @@ class Set(Collection):
     __rxor__ = __xor__
 
     def isdisjoint(self, other):
-        return not any([item in self for item in other])
+        return not any(item in self for item in other)
 
 
 class MutableSet(Set):

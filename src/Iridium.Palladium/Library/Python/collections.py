@@ -196,7 +196,7 @@ class Counter(dict):
     def __eq__(self, other):
         if not isinstance(other, Counter):
             return NotImplemented
-        return all([self[key] == other[key] for counts in (self, other) for key in counts])
+        return all(self[key] == other[key] for counts in (self, other) for key in counts)
 
     def __ne__(self, other):
         if not isinstance(other, Counter):
@@ -208,7 +208,7 @@ class Counter(dict):
     def __le__(self, other):
         if not isinstance(other, Counter):
             return NotImplemented
-        return all([self[key] <= other[key] for counts in (self, other) for key in counts])
+        return all(self[key] <= other[key] for counts in (self, other) for key in counts)
 
     def __lt__(self, other):
         if not isinstance(other, Counter):
@@ -218,7 +218,7 @@ class Counter(dict):
     def __ge__(self, other):
         if not isinstance(other, Counter):
             return NotImplemented
-        return all([self[key] >= other[key] for counts in (self, other) for key in counts])
+        return all(self[key] >= other[key] for counts in (self, other) for key in counts)
 
     def __gt__(self, other):
         if not isinstance(other, Counter):
@@ -227,14 +227,14 @@ class Counter(dict):
 
     # Sums, differences, unions and intersections keep positive counts only.
 
-    def _combined(self, other, combine):
+    def _combined(self, other, combine, adds_keys=True):
         if not isinstance(other, Counter):
             return NotImplemented
         result = Counter()
         for key, count in self.items():
             if (count := combine(count, other[key])) > 0:
                 result[key] = count
-        for key, count in other.items():
+        for key, count in other.items() if adds_keys else ():
             if key not in self and (count := combine(0, count)) > 0:
                 result[key] = count
         return result
@@ -249,7 +249,7 @@ class Counter(dict):
         return self._combined(other, lambda left, right: right if left < right else left)
 
     def __and__(self, other):
-        return self._combined(other, lambda left, right: left if left < right else right)
+        return self._combined(other, lambda left, right: left if left < right else right, adds_keys=False)
 
     def __pos__(self):
         return self + Counter()
@@ -281,4 +281,4 @@ class Counter(dict):
         return self._become(self | Counter(other))
 
     def __iand__(self, other):
-        return self._become(self & Counter(other))
+        return self._become(self & (other if isinstance(other, Counter) else Counter(other)))

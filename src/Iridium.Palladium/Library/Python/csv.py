@@ -208,8 +208,10 @@ class reader:
                 parts.append(line[place + 1:place + 2] or "\n")
                 place += 2
             elif letter != dialect.quotechar:
-                end = min([found for mark in (dialect.quotechar, dialect.escapechar)
-                           if mark and (found := line.find(mark, place)) >= 0] or [len(line)])
+                end = len(line)
+                for mark in dialect.quotechar, dialect.escapechar:
+                    if mark and (found := line.find(mark, place, end)) >= 0:
+                        end = found
                 parts.append(line[place:end])
                 place = end
             elif dialect.doublequote and line[place + 1:place + 2] == letter:
@@ -358,9 +360,8 @@ class DictWriter:
 
     def writerow(self, rowdict):
         if self.extrasaction == "raise":
-            unknown = [repr(name) for name in rowdict.keys() if name not in self.fieldnames]
-            if unknown:
-                raise ValueError(f"dict contains fields not in fieldnames: {', '.join(unknown)}")
+            if unknown := rowdict.keys() - self.fieldnames:
+                raise ValueError(f"dict contains fields not in fieldnames: {', '.join(map(repr, unknown))}")
         return self.writer.writerow([rowdict.get(name, self.restval) for name in self.fieldnames])
 
     def writerows(self, rowdicts):
@@ -369,7 +370,14 @@ class DictWriter:
 
 
 def _commonest(items):
-    return max(dict.fromkeys(items), key=items.count, default="")
+    counts = _tally({}, items)
+    return max(counts, key=counts.get, default="")
+
+
+def _tally(counts, items):
+    for item in items:
+        counts[item] = counts.get(item, 0) + 1
+    return counts
 
 
 def _quoted_fields(sample):
@@ -384,12 +392,13 @@ def _quoted_fields(sample):
 def _regular_marks(lines, delimiters):
     """Finds characters that occur equally often in nearly all lines, most frequent first, ten lines at a time."""
     letters = [letter for letter in set("".join(lines)) if letter < "\x7f" and letter in (delimiters or letter)]
+    tallies = {letter: {} for letter in letters}
     for end in range(10, len(lines) + 10, 10):
         scores = {}
         for letter in letters:
-            counts = [line.count(letter) for line in lines[:end]]
-            if usual := _commonest(counts):
-                scores[usual, letter] = 200 * counts.count(usual) // len(counts) - 100
+            counts = _tally(tallies[letter], [line.count(letter) for line in lines[end - 10:end]])
+            if usual := max(counts, key=counts.get):
+                scores[usual, letter] = 200 * counts[usual] // min(end, len(lines)) - 100
         if (best := max(scores.values(), default=0)) > 90:
             return [letter for usual, letter in sorted(scores, reverse=True) if scores[usual, letter] == best]
     return []

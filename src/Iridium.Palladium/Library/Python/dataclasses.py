@@ -217,7 +217,8 @@ def _set_init(cls, taken, by_field_name, frozen, slots):
     store = object.__setattr__ if frozen else setattr
     order = names + by_name
     count = len(names) if not by_name else -1
-    stored = tuple([item.name for item in fields if item.name in (*order, *made) and item.name not in variables])
+    assigned = {*order, *made}.difference(variables)
+    stored = tuple([item.name for item in fields if item.name in assigned])
     is_plain = stored == order                 # every parameter becomes an attribute, and nothing else does
     finish = _post_init if prepares else None
     shortcut = initializer(order, len(names), defaults, factories, frozen, finish, by_field_name) if is_plain else None

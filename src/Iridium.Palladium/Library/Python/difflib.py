@@ -120,7 +120,7 @@ def get_close_matches(word, possibilities, n=3, cutoff=0.6):
     scored = []
     for other in possibilities:
         matcher.set_seq1(other)
-        if matcher.quick_ratio() >= cutoff and (score := matcher.ratio()) >= cutoff:
+        if matcher.real_quick_ratio() >= cutoff and matcher.quick_ratio() >= cutoff and (score := matcher.ratio()) >= cutoff:
             scored.append((score, other))
     return [other for _, other in sorted(scored, reverse=True)[:n]]
 

@@ -16,6 +16,34 @@ def _made(numerator, denominator):
     return result
 
 
+def _reduced(numerator, denominator):
+    """Creates a fraction from terms that are known to be lowest, with a positive denominator."""
+    result = object.__new__(Fraction)
+    result._numerator = numerator
+    result._denominator = denominator
+    return result
+
+
+# These cancel factors between the operands (Knuth, section 4.5.1). That takes linear time if one is small, and reducing the result does not.
+def _sum(a, b, c, d):
+    shared = gcd(b, d)
+    if shared == 1:
+        return _reduced(a * d + c * b, b * d)
+    b //= shared
+    top = a * (d // shared) + c * b
+    shared = gcd(top, shared)
+    return _reduced(top // shared, b * (d // shared))
+
+
+def _product(a, b, c, d):
+    first, second = gcd(a, d), gcd(c, b)
+    return _reduced(a // first * (c // second), b // second * (d // first))
+
+
+def _quotient(a, b, c, d):
+    return _product(a, b, d, c) if c > 0 else _product(a, b, -d, -c) if c else _made(1, 0)
+
+
 def _digits(text):
     return text.replace("_", "").isdecimal() and not (text.startswith("_") or text.endswith("_") or "__" in text)
 
@@ -89,7 +117,7 @@ class Fraction(Rational):
         elif isinstance(numerator, str):
             made = _made(*_parse(numerator))
         elif isinstance(numerator, (int, float, Decimal, Fraction)):
-            made = _made(*numerator.as_integer_ratio())
+            made = _reduced(*numerator.as_integer_ratio())
         else:
             raise TypeError("argument should be a string or a Rational instance")
         if cls is Fraction:
@@ -196,13 +224,13 @@ class Fraction(Rational):
         return format(text, f"{fill}{align}{width}")
 
     __add__, __radd__ = _exactly(
-        "add", lambda a, b, c, d: _made(a * d + c * b, b * d), lambda a, b: a + b, (float, complex))
+        "add", _sum, lambda a, b: a + b, (float, complex))
     __sub__, __rsub__ = _exactly(
-        "sub", lambda a, b, c, d: _made(a * d - c * b, b * d), lambda a, b: a - b, (float, complex))
+        "sub", lambda a, b, c, d: _sum(a, b, -c, d), lambda a, b: a - b, (float, complex))
     __mul__, __rmul__ = _exactly(
-        "mul", lambda a, b, c, d: _made(a * c, b * d), lambda a, b: a * b, (float, complex))
+        "mul", _product, lambda a, b: a * b, (float, complex))
     __truediv__, __rtruediv__ = _exactly(
-        "truediv", lambda a, b, c, d: _made(a * d, b * c) if c else _made(1, 0), lambda a, b: a / b, (float, complex))
+        "truediv", _quotient, lambda a, b: a / b, (float, complex))
     __floordiv__, __rfloordiv__ = _exactly(
         "floordiv", lambda a, b, c, d: a * d // (b * c), lambda a, b: a // b)
     __mod__, __rmod__ = _exactly(
@@ -214,7 +242,7 @@ class Fraction(Rational):
         if isinstance(power, (int, Fraction)) and power.denominator == 1:
             power = power.numerator
             if power >= 0:
-                return _made(self._numerator ** power, self._denominator ** power)
+                return _reduced(self._numerator ** power, self._denominator ** power)
             return _made(self._denominator ** -power, self._numerator ** -power)
         if isinstance(power, Fraction):
             power = float(power)
@@ -225,9 +253,9 @@ class Fraction(Rational):
             return base ** self._numerator
         return Fraction(base) ** self if isinstance(base, int) else base ** float(self)
 
-    def __neg__(self): return _made(-self._numerator, self._denominator)
-    def __pos__(self): return _made(self._numerator, self._denominator)
-    def __abs__(self): return _made(abs(self._numerator), self._denominator)
+    def __neg__(self): return _reduced(-self._numerator, self._denominator)
+    def __pos__(self): return _reduced(self._numerator, self._denominator)
+    def __abs__(self): return _reduced(abs(self._numerator), self._denominator)
     def __bool__(self): return self._numerator != 0
     def __float__(self): return self._numerator / self._denominator
     def __int__(self): return self.__trunc__()

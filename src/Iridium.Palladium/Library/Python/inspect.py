@@ -138,8 +138,8 @@ def unwrap(func, *, stop=None):
 def cleandoc(doc):
     """Removes the common indentation after the first line, and leading and trailing empty lines."""
     first, *lines = doc.expandtabs().split("\n")
-    indents = [len(line) - len(line.lstrip()) for line in lines if line.strip()]
-    lines = [first.lstrip()] + [line[min(indents, default=0):] for line in lines]
+    margin = min([len(line) - len(line.lstrip()) for line in lines if line.strip()], default=0)
+    lines = [first.lstrip()] + [line[margin:] for line in lines]
     while lines and not lines[-1]:
         lines.pop()
     while lines and not lines[0]:

@@ -1,7 +1,9 @@
 from json import JSONDecodeError, JSONDecoder
-from json import JSONDecoder as _Decoder
+from _json import read_at as _read_at
 
 
 def scanstring(s, end, strict=True):
-    value, size = _Decoder(strict=strict).raw_decode('"' + s[end:])
+    if end > 0 and s.startswith('"', end - 1):
+        return _read_at(s, end - 1, strict)
+    value, size = _read_at('"' + s[end:], 0, strict)
     return value, end + size - 1

@@ -289,6 +289,7 @@ class _StderrHandler(StreamHandler):
 
 lastResort = _StderrHandler(WARNING)
 _loggers = {}
+_descendants = {}                              # by the name of a logger that does not exist yet
 
 
 class Manager:
@@ -437,9 +438,11 @@ def getLogger(name=None):
     if name not in _loggers:
         logger = _loggers[name] = _logger_class(name)
         logger.parent = _parent(name)
-        for other in _loggers.values():        # its descendants might already exist
-            if other.name.startswith(f"{name}."):
-                other.parent = _parent(other.name)
+        for other in _descendants.pop(name, ()):
+            other.parent = _parent(other.name)
+        above = name
+        while (above := above.rpartition(".")[0]) and above not in _loggers:
+            _descendants.setdefault(above, []).append(logger)
     return _loggers[name]
 
 

@@ -41,8 +41,11 @@ class Repr:
     def repr_list(self, x, level): return f"[{self._items(x, level, self.maxlist)}]"
     def repr_deque(self, x, level): return f"deque([{self._items(x, level, self.maxdeque)}])"
     def repr_set(self, x, level): return f"{{{self._items(_in_order(x), level, self.maxset)}}}" if x else "set()"
-    def repr_str(self, x, level): return self._shortened(f"{x!r}", self.maxstring)
     def repr_int(self, x, level): return self._shortened(f"{x!r}", self.maxlong)
+
+    def repr_str(self, x, level):
+        most = self.maxstring
+        return self._shortened(f"{x if len(x) <= 2 * most else x[:most] + x[len(x) - most:]!r}", most)
 
     def repr_frozenset(self, x, level):
         return f"frozenset({{{self._items(_in_order(x), level, self.maxfrozenset)}}})" if x else "frozenset()"

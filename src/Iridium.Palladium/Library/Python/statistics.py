@@ -1,5 +1,5 @@
 # Sums are exact: integers over a common denominator, rounded once at the end.
-from math import exp, fsum, isqrt, log, sqrt, sumprod
+from math import exp, fsum, isqrt, lcm, log, sqrt, sumprod
 
 from _moments import moments
 from _namedtuple import namedtuple
@@ -35,7 +35,7 @@ def _sum(ratios):
         sums[denominator] = sums.get(denominator, 0) + numerator
     common = 1
     for denominator in sums:
-        common *= denominator if common % denominator else 1
+        common = lcm(common, denominator)
     return sum([numerator * (common // denominator) for denominator, numerator in sums.items()]), common
 
 
@@ -250,8 +250,15 @@ def covariance(x, y, /):
 
 
 def _ranks(values):
-    order = sorted(values)
-    return [order.index(value) + (order.count(value) + 1) / 2 for value in values]
+    """Equal values share the mean of their ranks."""
+    order = sorted(range(len(values)), key=values.__getitem__)
+    ranks, start = [0] * len(values), 0
+    for end in range(1, len(order) + 1):
+        if end == len(order) or values[order[end]] != values[order[start]]:
+            for place in order[start:end]:
+                ranks[place] = (start + end + 1) / 2
+            start = end
+    return ranks
 
 
 def correlation(x, y, /, *, method="linear"):

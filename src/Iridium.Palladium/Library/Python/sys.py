@@ -103,22 +103,29 @@ class _Input(_Stream):
     __module__ = "_io"
     name = "<stdin>"
     mode = "r"
-    _rest = ""
+    _line = ""
+    _place = 0                                 # how much of that line has been read
 
     def readline(self, size=-1, /):
-        line, self._rest = self._rest or _sys.read_line(True) or "", ""
-        if size >= 0:
-            line, self._rest = line[:size], line[size:]
-        return line
+        if not self._line:
+            line = _sys.read_line(True) or ""
+            if size < 0:
+                return line
+            self._line = line
+        end = len(self._line) if size < 0 else self._place + size
+        part, self._place = self._line[self._place:end], end
+        if end >= len(self._line):
+            self._line, self._place = "", 0
+        return part
 
     def read(self, size=-1, /):
         if size is None or size < 0:
             return "".join(self)
-        text = ""
-        while len(text) < size and (line := self.readline()):
-            text += line
-        self._rest = text[size:] + self._rest
-        return text[:size]
+        parts = []
+        while size and (part := self.readline(size)):
+            parts.append(part)
+            size -= len(part)
+        return "".join(parts)
 
     def readlines(self):
         return list(self)
@@ -161,7 +168,7 @@ def exc_info():
 def getsizeof(object, default=0):
     """Approximates CPython's shallow size of an object."""
     if isinstance(object, str):
-        widest = max(object, default="")
+        widest = "" if object.isascii() else max(object)
         return 41 + len(object) if widest < "\x80" else 56 + (len(object) + 1) * (1 + (widest > "\xff") + 2 * (widest > "\uffff"))
     if isinstance(object, int):
         return 24 + 4 * max(1, (object.bit_length() + 29) // 30)

@@ -88,13 +88,15 @@ class _Values(Alias):
 
 class _Literal(_Form):
     def __getitem__(self, args):
-        known = []
+        known = {}
         for arg in args if isinstance(args, tuple) else (args,):
             for value in arg.__args__ if isinstance(arg, _Values) else (arg,):
-                if (value, type(value)) not in known or type(value).__hash__ is None:
-                    known.append((value, type(value)))
+                try:
+                    known.setdefault((value, type(value)), value)
+                except TypeError:              # unhashable values are all kept
+                    known[len(known)] = value
         result = _Values(self, (), repr(self))
-        result.__args__ = tuple([value for value, _ in known])
+        result.__args__ = tuple(known.values())
         return result
 
 

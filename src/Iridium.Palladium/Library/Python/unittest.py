@@ -195,8 +195,15 @@ class TestCase(Case):
 
     def assertCountEqual(self, first, second, msg=None):
         first, second = list(first), list(second)
-        lines = {f"First has {first.count(item)}, Second has {second.count(item)}:  {item!r}": None
-                 for item in first + second if first.count(item) != second.count(item)}
+        try:
+            counts = {}
+            for side, items in enumerate((first, second)):
+                for item in items:
+                    counts.setdefault(item, [0, 0])[side] += 1
+            counts = counts.items()
+        except TypeError:                      # unhashable items
+            counts = [(item, (first.count(item), second.count(item))) for item in first + second]
+        lines = {f"First has {one}, Second has {other}:  {item!r}": None for item, (one, other) in counts if one != other}
         self.__expect(not lines, msg, "Element counts were not equal:\n%s", "\n".join(lines))
 
     def assertRegex(self, text, expected_regex, msg=None):

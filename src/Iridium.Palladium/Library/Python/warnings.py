@@ -74,7 +74,10 @@ def filterwarnings(action, message="", category=Warning, module="", lineno=0, ap
         raise ValueError(f"invalid action: {action!r}")
     pattern = re.compile(message, re.IGNORECASE) if message else None
     item = action, pattern, category, re.compile(module) if module else None, lineno
-    filters.insert(len(filters) if append else 0, item)
+    if not append:
+        filters[:] = [item, *[other for other in filters if other != item]]
+    elif item not in filters:
+        filters.append(item)
     _shown.clear()
 
 

@@ -49,8 +49,8 @@ class Element:
     def keys(self): return list(self.attrib)
     def items(self): return list(self.attrib.items())
     def clear(self): self.attrib, self._children, self.text, self.tail = {}, [], None, None
-    def findall(self, path, namespaces=None): return _select(self, str(path), namespaces)
-    def iterfind(self, path, namespaces=None): return iter(self.findall(path, namespaces))
+    def findall(self, path, namespaces=None): return list(_select(self, str(path), namespaces))
+    def iterfind(self, path, namespaces=None): return _select(self, str(path), namespaces)
 
     def find(self, path, namespaces=None):
         if not namespaces and isinstance(path, str) and path.isidentifier():

@@ -39,6 +39,7 @@ internal static class DateFormat
                 width = 10 * width + format[index] - '0';
             bool hasColon = format[index] == ':' && index + 1 < format.Length && format[index + 1] == 'z';
             if (hasColon) index++;
+            if (format[index] == 'z') meter.Work(4);
             string? part = format[index] switch
             {
                 'z' => (clock is null ? moment.Offset : clock.Offset) is { } offset

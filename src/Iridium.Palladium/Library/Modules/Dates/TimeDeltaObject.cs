@@ -76,7 +76,9 @@ internal sealed class TimeDeltaObject : LibraryObject
         return true;
     }
 
-    public static long HashCode(Int128 microseconds) => PlainData.HashInteger((BigInteger)microseconds) * 31 + 17;
+    /// <summary>It starts from the hash of the integer, which is its remainder by a prime.</summary>
+    public static long HashCode(Int128 microseconds) =>
+        PlainData.HashInteger((long)(microseconds == (long)microseconds ? microseconds : microseconds % ((1L << 61) - 1))) * 31 + 17;
 
     public override bool TryEquals(Meter meter, Value other, out bool equal)
     {

@@ -3,12 +3,18 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Regex;
 
 /// <summary>
-/// The code points of a string with surrogate pairs, as the matcher needs them. A program keeps the latest long one, so that
-/// matching one string at many positions pays for decoding it only once.
+/// The code points of a string with surrogate pairs, as the matcher needs them. A program keeps a few recent long ones, so that
+/// matching a string at many positions pays for decoding it only once.
 /// </summary>
+/// <remarks>
+/// The cache is a list that holds each subject followed by its credit. Using a subject renews its credit, and decoding another string
+/// spends it. So many short strings do not displace a long one that is in use, and one that is no longer used does not stay.
+/// </remarks>
 internal sealed class DecodedSubject(string text) : LibraryObject(Type)
 {
     private const int MinKeptLength = 256;
+    private const int MaxKept = 8;
+    private const long CreditPerUnit = 4;
 
     private string? _text = text;
     private int[]? _codes;
@@ -17,18 +23,48 @@ internal sealed class DecodedSubject(string text) : LibraryObject(Type)
 
     public override long Bytes => 96 + 4L * _text!.Length;
 
+    [Bounded("The cache holds at most MaxKept subjects.")]
     public static int[] CodesOf(ValueMachine machine, string text)
     {
-        var kept = machine.Singletons?.Get(ValueMachine.CacheName).Ref as DecodedSubject;
-        // A restored program has paid already.
-        if (ReferenceEquals(kept?._text, text)) return kept._codes ??= CodePointText.ToCodes(text);
-        // A piece of the kept string does not displace it.
-        if (text.Length < Math.Max(MinKeptLength, (kept?._text!.Length ?? 0) / 8)) return CodePointText.ToCodes(machine.Meter, text);
-        kept = new DecodedSubject(text);
-        machine.Meter.Reserve(kept.Bytes);
-        machine.AddSingleton(ValueMachine.CacheName, kept);
-        return kept._codes = CodePointText.ToCodes(machine.Meter, text);
+        if (text.Length < MinKeptLength) return CodePointText.ToCodes(machine.Meter, text);
+        Span<Value> cache = CacheOf(machine);
+        for (int index = 0; index < cache.Length; index += 2)
+        {
+            if (cache[index].Ref is not DecodedSubject kept || !ReferenceEquals(kept._text, text)) continue;
+            cache[index + 1] = CreditPerUnit * text.Length;
+            // A restored program has paid already.
+            return kept._codes ??= CodePointText.ToCodes(text);
+        }
+        var subject = new DecodedSubject(text);
+        // This can drop the cache, so it comes before the subject is stored.
+        machine.Meter.Reserve(subject.Bytes);
+        Keep(machine, subject);
+        return subject._codes = CodePointText.ToCodes(machine.Meter, text);
     }
 
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _text);
+
+    private static Span<Value> CacheOf(ValueMachine machine) => machine.Singletons?.Get(ValueMachine.CacheName).Ref is ListObject list ? list.Items : [];
+
+    /// <summary>Stores a subject in the place that has the least credit.</summary>
+    [Bounded("The cache holds at most MaxKept subjects.")]
+    private static void Keep(ValueMachine machine, DecodedSubject subject)
+    {
+        if (CacheOf(machine).IsEmpty)
+        {
+            Value[] places = machine.Meter.NewArray<Value>(2 * MaxKept);
+            places.AsSpan().Fill(0L);
+            machine.AddSingleton(ValueMachine.CacheName, ListObject.FromChargedArray(machine.Meter, places));
+        }
+        Span<Value> cache = CacheOf(machine);
+        int length = subject._text!.Length, least = 0;
+        for (int index = 0; index < cache.Length; index += 2)
+        {
+            long credit = cache[index + 1].Bits - length;
+            cache[index + 1] = credit;
+            if (credit < 0) cache[index] = Value.None;
+            if (credit < cache[least + 1].Bits) least = index;
+        }
+        if (!cache.IsEmpty) (cache[least], cache[least + 1]) = (subject, CreditPerUnit * length);
+    }
 }

@@ -121,13 +121,19 @@ internal static partial class RegexMatcher
         int at = state.Instruction;
         for (int done = 1; ; done++)
         {
-            // Simple instructions do not count as steps, but a pattern can have a million of them.
-            if ((done & 63) == 0) steps -= 16;
+            // Simple instructions do not count as steps, but a pattern can have a million of them. What is left of a batch is
+            // charged when the attempt ends, because a search makes one at each position.
+            if (done >= 64)
+            {
+                steps -= done >> 2;
+                done = 0;
+            }
             switch ((RegexOperation)code[at])
             {
                 case RegexOperation.Matched:
                     if (isWhole && position != text.Length || position == state.Forbidden) goto Fail;
                     state.Position = position;
+                    steps -= done >> 3;
                     return MatchOutcome.Matched;
                 case RegexOperation.Character:
                     if ((uint)position >= (uint)text.Length || int.CreateTruncating(text[position]) != code[at + 1])
@@ -148,7 +154,7 @@ internal static partial class RegexMatcher
                     continue;
                 case RegexOperation.Text:
                     int length = code[at + 1];
-                    steps -= length >> 5;
+                    done += length >> 3;
                     if (!StartsWith(text[position..], code.AsSpan(at + 2, length))) goto Fail;
                     position += length;
                     at += 2 + length;
@@ -225,7 +231,11 @@ internal static partial class RegexMatcher
                     at = program.Code.Length - 1;
                     goto Suspend;
                 }
-                if (state.Depth == 0) return MatchOutcome.Failed;
+                if (state.Depth == 0)
+                {
+                    steps -= done >> 3;
+                    return MatchOutcome.Failed;
+                }
                 int top = state.Depth -= 3;
                 int target = state.Stack[top];
                 int place = state.Stack[top + 1];

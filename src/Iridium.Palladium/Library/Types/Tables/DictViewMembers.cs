@@ -6,6 +6,9 @@ namespace Iridium.Palladium.Library;
 /// <summary>The methods of dict views. Key and item views are set-like.</summary>
 internal static class DictViewMembers
 {
+    /// <summary>A view of this size is not copied into a set for the sake of an operand whose length is unknown.</summary>
+    private const int LargeView = 64;
+
     public static MemberTable Values { get; } = new()
     {
         { "__len__", "self, /", static (ref call) => Self(ref call).Dict.Count },
@@ -29,10 +32,7 @@ internal static class DictViewMembers
         }
         foreach (string name in new[] { "__eq__", "__ne__", "__lt__", "__le__", "__gt__", "__ge__" })
             table.Add(name, "self, value, /", (ref call) => Compare(ref call, name));
-        table.Add("isdisjoint", "self, other, /", static (ref call) =>
-            (Common(ref call) ?? default).Ref is SetObject common ? common.Count == 0
-            : Lopsided(ref call) is var (large, small) ? call.Defer("has_none_of", large, small)
-            : TryMakeSet(ref call, call[0], out SetObject set) ? CallMember(ref call, "isdisjoint", set, call[1]) : default);
+        table.Add("isdisjoint", "self, other, /", IsDisjoint);
         return table;
     }
 
@@ -70,12 +70,29 @@ internal static class DictViewMembers
     private static Value Compare(ref NativeCall call, string name)
     {
         if (call[1].Ref is not SetObject and not DictViewObject) return SingletonObject.NotImplemented;
-        if (name == "__ge__" && (Common(ref call) ?? default).Ref is SetObject common) return common.Count == TableOf(call[1])!.Count;
         (Value small, Value large) = name is "__ge__" or "__gt__" ? (call[1], call[0]) : (call[0], call[1]);
         if (CountOf(small) is { } fewer && CountOf(large) is { } more && (name is "__eq__" or "__ne__" ? fewer != more : fewer > more)) return name == "__ne__";
+        if (TableOf(small) is { } part && TableOf(large) is { } whole && SetMembers.HasEach(call.Meter, whole, part, isIn: true) is { } isPart)
+        {
+            return name switch
+            {
+                "__eq__" => isPart && part.Count == whole.Count,
+                "__ne__" => !isPart || part.Count != whole.Count,
+                "__lt__" or "__gt__" => isPart && part.Count < whole.Count,
+                _ => isPart,
+            };
+        }
         if (IsMuchSmaller(ref call, small, large)) return call.Defer("has_all_of", large, small);
         return TryMakeSet(ref call, call[0], out SetObject left) && TryMakeSet(ref call, call[1], out SetObject right)
             ? CallMember(ref call, name, left, right) : default;
+    }
+
+    private static Value IsDisjoint(ref NativeCall call)
+    {
+        if (TableOf(call[0]) is { } own && TableOf(call[1]) is { } other && SetMembers.AreDisjoint(call.Meter, own, other) is { } holds)
+            return holds;
+        if (Lopsided(ref call) is var (large, small)) return call.Defer("has_none_of", large, small);
+        return TryMakeSet(ref call, call[0], out SetObject set) ? CallMember(ref call, "isdisjoint", set, call[1]) : default;
     }
 
     /// <summary>Intersects a large view of keys with a few keys without copying it; null for other operands, or if user code must compare.</summary>
@@ -86,13 +103,16 @@ internal static class DictViewMembers
     private static bool IsMuchSmaller(ref NativeCall call, Value small, Value large) =>
         CountOf(small) < CountOf(large) / 16 && call.Machine.HasPrelude("has_all_of");
 
-    private static (Value Large, Value Small)? Lopsided(ref NativeCall call) => IsMuchSmaller(ref call, call[1], call[0]) ? (call[0], call[1])
+    private static (Value Large, Value Small)? Lopsided(ref NativeCall call) =>
+        IsMuchSmaller(ref call, call[1], call[0]) || CountOf(call[1]) is null && CountOf(call[0]) >= LargeView && call.Machine.HasPrelude("has_all_of")
+        ? (call[0], call[1])
         : call[1].Ref is DictViewObject && IsMuchSmaller(ref call, call[0], call[1]) ? (call[1], call[0]) : null;
 
     private static int? CountOf(Value items) => items.Ref switch
     {
         DictViewObject view => view.Class == DictViewObject.Values ? null : view.Dict.Count,
-        SetObject { Class.IsBuiltIn: true } set => set.Count,
+        SetObject set => set.Count,
+        DictObject { Class.IsBuiltIn: true } dict => dict.Count,
         ListObject { Class.IsBuiltIn: true } list => list.Count,
         TupleObject { Class.IsBuiltIn: true } tuple => tuple.Count,
         _ => null,

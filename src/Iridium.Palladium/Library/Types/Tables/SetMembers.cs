@@ -79,11 +79,16 @@ internal static class SetMembers
                 Change(ref call, Self(ref call), call.Object<TupleObject>(1).Items, adds, Value.None));
             return;
         }
+        if (takesOne)
+        {
+            table.Add($"__i{symbol}__", "self, value, /", static (ref call) => IsSet(call[1])
+                ? Toggle(ref call, call[0]) : SingletonObject.NotImplemented);
+            table.Add(change, "self, other, /", static (ref call) => Toggle(ref call, Value.None));
+            return;
+        }
         table.Add($"__i{symbol}__", "self, value, /", (ref call) => IsSet(call[1])
-            ? TryToggleFew(ref call, combination) ? call[0] : Replace(ref call, Combine(ref call, Self(ref call), call[1], combination), call[0])
-            : SingletonObject.NotImplemented);
-        table.Add(change, takesOne ? "self, other, /" : "self, /, *others", (ref call) =>
-            TryToggleFew(ref call, combination) ? Value.None : Replace(ref call, CombineAll(ref call, combination, method), Value.None));
+            ? Replace(ref call, Combine(ref call, Self(ref call), call[1], combination), call[0]) : SingletonObject.NotImplemented);
+        table.Add(change, "self, /, *others", (ref call) => Replace(ref call, CombineAll(ref call, combination, method), Value.None));
     }
 
     private static SetObject Self(ref NativeCall call) => call.Object<SetObject>(0);
@@ -129,6 +134,7 @@ internal static class SetMembers
     private static bool TryChange(ref NativeCall call, SetObject set, Value source, bool adds)
     {
         if (adds && TableKeys.TableOf(source) is { } other) return TryAddAll(call.Meter, set, other);
+        if (!adds && TableOf(source) is { } large && large.Count > set.Count) return TryRemoveCommon(call.Meter, set, large);
         return Iterables.TryGet(ref call, source, out ReadOnlySpan<Value> keys)
             && (adds ? TableKeys.TryAddAll(call.Meter, set, keys) : TableKeys.TryRemoveAll(call.Meter, set, keys));
     }
@@ -144,6 +150,23 @@ internal static class SetMembers
             if (other.IsAt(index)) set.AddFrom(meter, other, index);
         return true;
     }
+
+    /// <summary>Removes the keys that a larger table has too, in the time that the set takes.</summary>
+    private static bool TryRemoveCommon(Meter meter, SetObject set, HashTable large)
+    {
+        meter.Work(set.Count);
+        set.ChargeForDeletedEntries(meter);
+        for (int index = set.Start; index < set.End; index++)
+        {
+            if (!set.IsAt(index)) continue;
+            if (!large.TryFindFrom(meter, set, index, out int found)) return false;
+            if (found >= 0) set.RemoveAt(meter, index);
+        }
+        return true;
+    }
+
+    /// <summary>The table to look keys up in. CPython also reads that of a subclass of <c>set</c> directly.</summary>
+    private static HashTable? TableOf(Value keys) => keys.Ref as SetObject ?? TableKeys.TableOf(keys);
 
     /// <summary>A set used as a lookup key is treated as a frozenset.</summary>
     private static Value AsKey(Meter meter, Value key) => key.Ref is SetObject { IsFrozen: false, Class.IsBuiltIn: true } set
@@ -183,33 +206,59 @@ internal static class SetMembers
 
     private static Value Hash(ref NativeCall call)
     {
+        SetObject set = Self(ref call);
+        if (set.CachedHash(call.Meter.Seed) is not 0 and var known) return known;
         // Use a plain set, or a subclass that builds on this method would recurse.
-        Value plain = TableKeys.Copy(call.Meter, Self(ref call), isFrozen: true);
-        return PlainData.TryHash(call.Meter, plain, call.Meter.Seed, out long hash) ? hash : call.Defer("hash_items", plain);
+        Value plain = set.Class.IsBuiltIn ? set : TableKeys.Copy(call.Meter, set, isFrozen: true);
+        if (!PlainData.TryHash(call.Meter, plain, call.Meter.Seed, out long hash)) return call.Defer("hash_items", plain);
+        set.CacheHash(call.Meter.Seed, hash);
+        return hash;
     }
 
     /// <summary>Defers to one prelude loop, so that user-defined keys need no second implementation.</summary>
     private static Value Compare(ref NativeCall call, string request)
     {
         SetObject set = Self(ref call);
-        if (call[1].Ref is not SetObject { Class.IsBuiltIn: true } other)
-        {
-            if (!Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> keys))
-                return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer(request, set, call[1]) : default;
-            other = new SetObject(call.Meter);
-            if (!TableKeys.TryAddAll(call.Meter, other, keys)) return call.Defer(request, set, call[1]);
-        }
-        bool wantsNone = request == "set_is_disjoint", walksOther = wantsNone ? other.Count < set.Count : request == "set_is_superset";
-        (SetObject part, SetObject whole) = walksOther ? (other, set) : (set, other);
-        part.ChargeForDeletedEntries(call.Meter);
-        for (int index = 0; index < part.End; index++)
+        bool wantsNone = request == "set_is_disjoint", isSubset = request == "set_is_subset";
+        HashTable? other = TableOf(call[1]) ?? (isSubset ? TryMakeSet(ref call, call[1]) : null);
+        bool? holds;
+        if (other is null) holds = isSubset ? null : HasEach(ref call, set, call[1], !wantsNone);
+        else if (wantsNone) holds = AreDisjoint(call.Meter, set, other);
+        else holds = isSubset ? HasEach(call.Meter, other, set, isIn: true) : HasEach(call.Meter, set, other, isIn: true);
+        if (holds is { } known) return known;
+        return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer(request, set, call[1]) : default;
+    }
+
+    /// <summary>Walks the smaller table. Null if user code must compare.</summary>
+    internal static bool? AreDisjoint(Meter meter, HashTable left, HashTable right) =>
+        left.Count <= right.Count ? HasEach(meter, right, left, isIn: false) : HasEach(meter, left, right, isIn: false);
+
+    /// <summary>Whether a table has all keys of another, or with <paramref name="isIn"/> false, none. Null if user code must compare.</summary>
+    internal static bool? HasEach(Meter meter, HashTable whole, HashTable part, bool isIn)
+    {
+        part.ChargeForDeletedEntries(meter);
+        for (int index = part.Start; index < part.End; index++)
         {
             if (!part.IsAt(index)) continue;
-            call.Work(1);
-            if (!whole.TryFindFrom(call.Meter, part, index, out int found)) return call.Defer(request, set, call[1]);
-            if (found >= 0 == wantsNone) return false;
+            meter.Work(1);
+            if (!whole.TryFindFrom(meter, part, index, out int found)) return null;
+            if (found >= 0 != isIn) return false;
         }
         return true;
+    }
+
+    /// <summary>The same for the items of an iterable. An iterator is left to the prelude, which could not start it again.</summary>
+    private static bool? HasEach(ref NativeCall call, HashTable whole, Value source, bool isIn)
+    {
+        if (source.Ref is IteratorObject or NativeIterator || source.Object is { Class.IsBuiltIn: false }) return null;
+        if (!Iterables.TryOpen(ref call, source, out Value iterator)) return null;
+        while (call.Machine.TryNext(iterator, out Value key))
+        {
+            call.Work(1);
+            if (!whole.TryFind(call.Meter, key, out int found)) return null;
+            if (found >= 0 != isIn) return false;
+        }
+        return call.Machine.Outcome == NativeOutcome.Nothing ? true : null;
     }
 
     /// <summary>Applies an operation to each argument in turn.</summary>
@@ -218,7 +267,8 @@ internal static class SetMembers
         if (call[1].Ref is not TupleObject others || combination == Combination.SymmetricDifference)
             return Combine(ref call, Self(ref call), call[1], combination);
         if (others.Count == 1) return Combine(ref call, Self(ref call), others[0], combination);
-        Value result = TableKeys.Copy(call.Meter, Self(ref call), Self(ref call).IsFrozen);
+        Value result = combination == Combination.Intersection && others.Count > 0 ? call[0]
+            : TableKeys.Copy(call.Meter, Self(ref call), Self(ref call).IsFrozen);
         // A copy for each argument would make `set().union(*sets)` quadratic.
         if (combination != Combination.Intersection)
             return Change(ref call, (SetObject)result.Ref!, others.Items, adds: combination == Combination.Union, result);
@@ -242,14 +292,8 @@ internal static class SetMembers
             Combination.Difference => "set_difference",
             _ => "set_symmetric_difference",
         };
-        SetObject? other = right.Ref as SetObject;
-        if (other is null)
-        {
-            if (!Iterables.TryGet(ref call, right, out ReadOnlySpan<Value> keys))
-                return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer(method, left, right) : default;
-            other = new SetObject(call.Meter);
-            if (!TableKeys.TryAddAll(call.Meter, other, keys)) return call.Defer(method, left, right);
-        }
+        HashTable? other = (combination == Combination.Difference ? TableOf(right) : null) ?? TryMakeSet(ref call, right);
+        if (other is null) return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer(method, left, right) : default;
         // An intersection takes as long as its smaller set, as in CPython.
         if (combination == Combination.Intersection && other.Count < left.Count / 16)
             return TryIntersectWithSmall(call.Meter, left, other) ?? call.Defer(method, left, right);
@@ -273,6 +317,15 @@ internal static class SetMembers
         return !addsOthers || TryKeep(call.Meter, result, other, left, isIn: false) ? result : call.Defer(method, left, right);
     }
 
+    /// <summary>Returns a set itself, or a set of an iterable's items; null if that needs user code or raised an exception.</summary>
+    private static SetObject? TryMakeSet(ref NativeCall call, Value source)
+    {
+        if (source.Ref is SetObject known) return known;
+        if (!Iterables.TryGet(ref call, source, out ReadOnlySpan<Value> keys)) return null;
+        var set = new SetObject(call.Meter);
+        return TableKeys.TryAddAll(call.Meter, set, keys) ? set : null;
+    }
+
     /// <summary>The members of a small set that a large one has too, in the large one's order; null if the program has to compare.</summary>
     internal static Value? TryIntersectWithSmall(Meter meter, HashTable large, HashTable small)
     {
@@ -291,11 +344,22 @@ internal static class SetMembers
         return result;
     }
 
-    /// <summary>Applies <c>^=</c> in place if the other set is much smaller, so that it takes only as long as that set.</summary>
-    private static bool TryToggleFew(ref NativeCall call, Combination combination)
+    /// <summary>Implements <c>^=</c>. If the other set is much smaller, it takes only as long as that set.</summary>
+    private static Value Toggle(ref NativeCall call, Value result)
     {
         SetObject set = Self(ref call);
-        if (combination != Combination.SymmetricDifference || call[1].Ref is not SetObject other || other.Count >= set.Count / 16) return false;
+        SetObject? other = TryMakeSet(ref call, call[1]);
+        if (call.Machine.Outcome != NativeOutcome.Nothing) return default;
+        if (other is null || other.Count < set.Count / 16)
+        {
+            if (other is not null && TryToggleFew(ref call, set, other)) return result;
+            if (call.Machine.HasPrelude("set_toggle")) return call.Defer("set_toggle", set, call[1], result);
+        }
+        return Replace(ref call, Combine(ref call, set, other is null ? call[1] : other, Combination.SymmetricDifference), result);
+    }
+
+    private static bool TryToggleFew(ref NativeCall call, SetObject set, SetObject other)
+    {
         call.Work(2L * other.End);
         int[] found = call.Meter.Scratch<int>(other.End);
         for (int index = 0; index < other.End; index++)
