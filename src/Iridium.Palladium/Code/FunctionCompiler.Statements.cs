@@ -72,7 +72,9 @@ internal sealed partial class FunctionCompiler
             return;
         }
         if (assignment.Targets is [var only] && TryAssignInParallel(only, assignment.Value)) return;
-        int value = Operand(assignment.Value);
+        // An earlier target can overwrite the variable that holds the value, as in `a, b = c = a`.
+        int value = assignment.Targets.Length == 1 ? Operand(assignment.Value) : Temporary();
+        if (assignment.Targets.Length > 1) Evaluate(assignment.Value, value);
         foreach (Expression target in assignment.Targets) Assign(target, value);
     }
 

@@ -42,7 +42,8 @@ internal static unsafe partial class ValueInterpreter
             values.Meter.CheckBackstop?.Invoke();
             if (machine.Backstop is { } backstop) values.Meter.Audit.Check(values, backstop);
             if (values.Meter.Used > LargeGarbage.MinProgramBytes) LargeGarbage.CheckPromoted();
-            hot?.Sample(values, part + values.UnsampledFuel);
+            // A host request ends a part early. Compiling is paid for only by fuel that was used.
+            hot?.Sample(values, Math.Clamp(part - values.Granted + values.SliceFuelUsed, 0, part) + values.UnsampledFuel);
             // A call that has ended leaves nothing to sample. Its fuel counts toward the next sample, or short calls would never get hot.
             values.UnsampledFuel = values.Stopped == Stop.Halted ? Math.Min(values.UnsampledFuel + values.SliceFuelUsed, HotBodies.Interval - 1) : 0;
             if (values.Granted == fuel || values.Stopped != Stop.OutOfFuel || values.Output >= values.OutputEnd) break;

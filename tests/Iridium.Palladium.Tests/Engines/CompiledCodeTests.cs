@@ -161,6 +161,16 @@ public sealed class CompiledCodeTests
         Assert.Equal(2, versions.OfType<CompiledBody>().Count());
     }
 
+    [Fact]
+    public void Host_requests_do_not_make_a_function_hot()
+    {
+        var machine = new Machine(Verify(PythonScript.Compile("import time\nfor _ in range(500): time.time()")));
+        var waiting = new Queue<Action>();
+        for (var engine = new JitEngine(waiting.Enqueue); !engine.Run(machine, 1_000_000, []).Ended;)
+            if (machine.PendingRequest is { } request) machine.Reply(Tests.Library.ScriptRunner.ReplyTo(request, 1));
+        Assert.Empty(waiting);
+    }
+
     /// <summary>The interpreter that runs <c>fail</c> for <c>middle</c> then runs the handler in <c>outer</c>, which is compiled.</summary>
     [Fact]
     public void A_failure_in_native_code_spills_a_frame_below_the_one_that_entered_compiled_code()

@@ -134,6 +134,17 @@ public sealed class ObjectModelTests
             assert get() == 'x'
         """);
 
+    [Fact]
+    public void An_exception_hook_cannot_resume_the_program() => Assert.Equal(Stop.Raised, Interpreter.Instance.Run(Start("""
+        import sys
+        def hook(*arguments): raise StopIteration
+        sys.excepthook = hook
+        class Failing:
+            def __iter__(self): return self
+            def __next__(self): raise ValueError
+        for item in Failing(): pass
+        """), 1_000_000, []).Stop);
+
     private static Machine Run(string source)
     {
         Machine machine = Start(source);

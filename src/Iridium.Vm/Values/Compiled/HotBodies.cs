@@ -15,7 +15,7 @@ internal sealed unsafe class HotBodies(Action<Action> compileLater, int hotFuel)
     public const int Interval = 20_000;
 
     /// <param name="machine">The paused machine to sample.</param>
-    /// <param name="fuel">The fuel granted since the previous sample.</param>
+    /// <param name="fuel">The fuel used since the previous sample.</param>
     public void Sample(ValueMachine machine, long fuel)
     {
         Op* at = machine.Next;

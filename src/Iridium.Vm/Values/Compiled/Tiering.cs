@@ -75,12 +75,13 @@ internal sealed unsafe class Tiering
     public void Compile() => Compile(isFinal: ++_compilations == MaxCompilations);
 
     /// <param name="isFinal">Whether to compile for operands that have not been seen, too.</param>
-    public void Compile(bool isFinal)
+    /// <param name="isWhole">Whether that includes instructions that have never run, which no fuel has paid for.</param>
+    public void Compile(bool isFinal, bool isWhole = false)
     {
         _isCompiling = 1;
         Feedback[] feedback = [.. _feedback];
-        if (isFinal && feedback.Length <= BodyCompiler.MaxInstructions)
-            foreach (ref Feedback one in feedback.AsSpan()) one.Seen = Seen.Everything;
+        foreach (ref Feedback one in feedback.AsSpan())
+            if (isFinal && (isWhole || one.Seen != 0)) one.Seen = Seen.Everything;
         _body.Install(new CompiledBody(_body, this, feedback, mayBeDiscarded: !isFinal));
         RestoreCodes();
         for (int index = 0; index < _codes.Length; index++)

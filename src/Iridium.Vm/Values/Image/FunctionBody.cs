@@ -126,7 +126,7 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     internal void Compile()
     {
         Prepare();
-        if (Code.Length <= BodyCompiler.MaxInstructions) (Tiering ??= new Tiering(this)).Compile(isFinal: true);
+        if (Code.Length <= BodyCompiler.MaxInstructions) (Tiering ??= new Tiering(this)).Compile(isFinal: true, isWhole: true);
     }
 
     /// <summary>Begins to collect type feedback, unless the function cannot be compiled.</summary>

@@ -104,7 +104,9 @@ public sealed unsafe partial class ValueMachine
         if (type.Instantiation == Instantiation.Unknown) type.Instantiation = FindInstantiation(type);
         FunctionObject? initializer = type.Initializer;
         HeapObject instance;
-        switch (kind == ReturnKind.Store ? type.Instantiation : Instantiation.General)
+        // The instance is stored before __init__ runs. Only a call's target is a temporary, which may hold it if that fails.
+        bool isDirect = kind == ReturnKind.Store && (initializer is null || Next->Plain is Isa.Opcode.Callv or Isa.Opcode.Callx);
+        switch (isDirect ? type.Instantiation : Instantiation.General)
         {
             case Instantiation.Object:
                 if (!type.IsConcrete && FindAbstract(type) is { } missing) return Throw(ErrorKind.TypeError, missing);

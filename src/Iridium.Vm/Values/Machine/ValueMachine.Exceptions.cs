@@ -120,6 +120,7 @@ public sealed unsafe partial class ValueMachine
                     };
                 }
             }
+            if (IsEnding(Depth)) return EndWithUncaught(exception, isAgain: true);
             // A failed import can be retried.
             if (Frames[Depth].Kind == ReturnKind.Module && Program.Modules[body.Code.Module].Main == body.Number) Modules[body.Code.Module] = null;
             if (IsExpected(Pop(), exception, out bool done)) return Continue(done);
@@ -157,12 +158,16 @@ public sealed unsafe partial class ValueMachine
             Meter.Work(1);
             FunctionBody body = Program.FunctionAt(at);
             if (HandlerAt(body, (int)(at - body.Start)) is not null) return true;
+            if (IsEnding(depth)) return false;
             if (isEnd && Frames[depth].Kind is ReturnKind.Next or ReturnKind.Delegate or ReturnKind.Close
                 || Frames[depth].Generator is not null || Frames[depth].Kind == ReturnKind.Module)
                 return true;
         }
         return false;
     }
+
+    /// <summary>Whether a frame describes the program's end. The frames below it are kept only for their values, and catch nothing.</summary>
+    private bool IsEnding(int depth) => Frames[depth].Kind is ReturnKind.Report or ReturnKind.Exit;
 
     /// <summary>Ends the program with an uncaught exception, after letting the program describe it.</summary>
     [Amortized("MayBeCaught has charged for each frame.")]

@@ -50,7 +50,11 @@ public sealed unsafe partial class ValueMachine
         if (_raised is not { } exception) return Resume(kind, generator, _arguments[0]);
         // close() raises a GeneratorExit that must not propagate to the caller.
         bool closes = exception.Class == Classes.Of(ErrorKind.GeneratorExit) && !_arguments[0].IsBound;
-        return ThrowInto(closes ? ReturnKind.Close : kind, generator, exception);
+        // Close stores its result, so any other use of it needs a frame in between.
+        if (closes && kind is not (ReturnKind.Store or ReturnKind.End) && HasPrelude("call_special"))
+            return Invoke(kind, PreludeFunction("call_special"), ["close", generator]);
+        // The frame that is current afterwards can be that of any generator in a chain of `yield from`.
+        return Continue(ThrowInto(closes ? ReturnKind.Close : kind, generator, exception));
     }
 
     /// <summary>Resumes a generator until it yields or completes.</summary>
@@ -84,6 +88,7 @@ public sealed unsafe partial class ValueMachine
     private bool ThrowEnd() => Throw(new ExceptionObject(Classes.Of(ErrorKind.StopAsyncIteration)));
 
     /// <summary>Raises an exception at a generator's suspension point.</summary>
+    /// <returns>Whether the instruction at <see cref="Next"/>, which need not be the caller's, is complete.</returns>
     [Amortized("GoTo charges an instruction for each level.")]
     private bool ThrowInto(ReturnKind kind, GeneratorObject generator, ExceptionObject exception)
     {

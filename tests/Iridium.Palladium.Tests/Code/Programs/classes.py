@@ -187,3 +187,23 @@ class WithoutCell:
         found = [__class__ for _ in (1,)]
     except NameError:
         print("a comprehension in a class body has no __class__")
+
+
+class Failing:
+    def __init__(self, owner):
+        raise ValueError
+
+
+class Owner:
+    part = property(Failing)
+
+
+def keeps_its_variable():
+    found, owner = 1, Owner()
+    try:
+        found = owner.part
+    except ValueError:
+        return found
+
+
+print(keeps_its_variable())

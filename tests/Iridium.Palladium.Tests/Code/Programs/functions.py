@@ -117,3 +117,12 @@ print(f"{1 + 1}{'a' 'b'!r:>6}{3.14159:.{2}f} {total = } {text.__name__!s} {{}} {
 items = [1, 2, 3]
 collect = lambda *a, **k: (a, k)
 print(collect(*items, k=items.pop()), collect(0, *items, k=items.pop()), collect(k=items.append(4), *items))
+
+
+def chained():
+    a = (1, 2)
+    a, b = c = a
+    return a, b, c
+
+
+print(chained())

@@ -153,3 +153,35 @@ try:
     gather(4).send(None)
 except StopIteration as end:
     print(end.value)
+
+
+def single():
+    yield 1
+
+
+def delegating(inner):
+    yield from inner
+    yield "after"
+
+
+def throw_into_exhausted():
+    """The exception ends the `yield from` of another frame than the thrower's."""
+    inner = single()
+    outer = delegating(inner)
+    mine = "mine"
+    next(outer)
+    list(inner)
+    print(outer.throw(StopIteration()), mine)
+
+
+throw_into_exhausted()
+
+
+def close_through_map():
+    started = [single(), single()]
+    for one in started:
+        next(one)
+    yield from map(type(started[0]).close, started)
+
+
+print(list(close_through_map()))
