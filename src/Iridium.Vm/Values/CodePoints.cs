@@ -18,7 +18,7 @@ internal sealed class CodePoints(Meter meter)
     private const int Block = 64;
 
     /// <summary>Longer strings are scanned once in their lifetime. Recording one takes microseconds, which creating it must have paid for.</summary>
-    private const int Long = 2048;
+    private const int Long = 1024;
 
     private const int UnitsPerFuel = 256;
 

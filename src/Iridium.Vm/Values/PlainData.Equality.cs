@@ -64,10 +64,10 @@ internal static partial class PlainData
         if (double.IsNaN(real)) return 2;
         if (IsExactAsFloat(left)) return ((double)left.Bits).CompareTo(real);
         if (IsExactAsFloat(right)) return real.CompareTo(right.Bits);
-        BigInteger integer = Integer(left.IsFloat ? right : left);
-        int order = double.IsInfinity(real) ? Math.Sign(real)
-            : new BigInteger(Math.Floor(real)).CompareTo(integer) is not 0 and var floor ? floor
-            : real > Math.Floor(real) ? 1 : 0;
+        Value other = left.IsFloat ? right : left;
+        // An int is beyond 2**53 here, so a float with a fraction is never close to it. The conversion to Int128 saturates.
+        int order = other.IsBoolean ? real.CompareTo(other.Bits) : other.IsInteger ? ((Int128)real).CompareTo(other.Bits)
+            : double.IsInfinity(real) ? Math.Sign(real) : new BigInteger(real).CompareTo(Integer(other));
         return left.IsFloat ? Math.Sign(order) : -Math.Sign(order);
     }
 
@@ -223,7 +223,7 @@ internal static partial class PlainData
         for (int index = 0; index < left.End; index++)
         {
             if (!left.IsAt(index)) continue;
-            meter.Work(2);
+            meter.Work(1 + HashTable.LookupFuel);
             if (!right.TryFind(meter, left.KeyAt(index), out int other)) return false;
             if (other < 0) return true;
             if (items is null) continue;

@@ -110,6 +110,22 @@ public sealed class ObjectModelTests
     }
 
     [Fact]
+    public void Comparing_keys_with_equal_hashes_costs_fuel()
+    {
+        const string Table = "keys = {2.0 ** (55 + 61 * k) for k in range(1, 8)}";
+        Assert.InRange(PriceOf("2**55") - PriceOf("2**54"), 7000, long.MaxValue);
+
+        static long PriceOf(string absent) => Run($"{Table}\nkey = {absent}\nfor _ in range(1000): key in keys").FuelUsed;
+    }
+
+    [Fact]
+    public void Integers_and_floats_compare_exactly() => Run("""
+        assert True < 1.5 and False > -0.5 and True == 1.0
+        assert 2**53 + 1 > 2.0**53 and -2**63 == -2.0**63 and 2**63 - 1 < 2.0**63 and -2**60 < -0.5 < 2**60
+        assert -1e300 < 2**60 < 1e300 < float('inf') > 2**2000 > 1e300
+        """);
+
+    [Fact]
     public void An_exception_is_thrown_into_a_deep_chain_of_awaitables() => Run("""
         import sys
         sys.setrecursionlimit(100000)

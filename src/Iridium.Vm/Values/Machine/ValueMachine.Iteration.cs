@@ -206,7 +206,7 @@ public sealed unsafe partial class ValueMachine
                 ? Throw(ErrorKind.TypeError,
                     $"{NameOfSpread(op)} after * must be an iterable, not {Classes.Of(source).FullName}")
                 : Invoke(ReturnKind.Extend, PreludeFunction("collect"), [source]);
-        Meter.Work(items.Length);
+        Meter.Work((target is ListObject ? 1 : HashTable.LookupFuel) * items.Length);
         if (target is ListObject list) list.AddRange(Meter, items);
         else
         {
@@ -252,7 +252,7 @@ public sealed unsafe partial class ValueMachine
                     ? (ErrorText)$"{NameOfCallee(op)} argument after ** must be a mapping, not {Classes.Of(source).FullName}"
                     : (ErrorText)$"'{Classes.Of(source).FullName}' object is not a mapping");
         if (more.Count == 0 || target.TryCopyFrom(Meter, more)) return true;
-        Meter.Work(more.Count);
+        Meter.Work(HashTable.LookupFuel * more.Count);
         more.ChargeForDeletedEntries(Meter);
         for (int index = 0; index < more.End; index++)
         {

@@ -37,7 +37,7 @@ internal sealed class DictViewObject : LibraryObject
         // Look up in the set, as CPython does, so an unhashable pair is an error.
         for (IteratorObject members = Iterate(); members.TryNext(meter, out Value member);)
         {
-            meter.Work(2);
+            meter.Work(1 + HashTable.LookupFuel);
             if (!((SetObject)other.Ref!).TryFind(meter, member, out int index)) return false;
             if (index < 0) return true;
         }
@@ -66,7 +66,7 @@ internal sealed class DictViewObject : LibraryObject
         IteratorObject iterator = Iterate();
         while (iterator.TryNext(meter, out Value member))
         {
-            meter.Work(2);
+            meter.Work(1 + HashTable.LookupFuel);
             if (!members.TryAdd(meter, member)) return false;
         }
         if (!PlainData.TryOrder(meter, members, other, "<", out bool isPart)) return false;
@@ -86,7 +86,7 @@ internal sealed class DictViewObject : LibraryObject
         IteratorObject iterator = IteratorObject.Over(others)!;
         while (iterator.TryNext(meter, out Value other))
         {
-            meter.Work(2);
+            meter.Work(1 + HashTable.LookupFuel);
             Value key = other;
             if (Class == Pairs)
             {

@@ -15,11 +15,11 @@ internal abstract partial class HashTable : HeapObject
 {
     private const int WithoutBuckets = 8;
 
-    /// <summary>Longer chains cost fuel, because keys can be crafted to collide.</summary>
+    /// <summary>No search for a short string costs fuel in a table with at most this many entries in use.</summary>
     private const int FreeSteps = 16;
 
-    /// <summary>The same in a table of more than <see cref="CachedBuckets"/>, where each step can miss the processor's caches.</summary>
-    private const int FreeStepsInLarge = 4, CachedBuckets = 1 << 14;
+    /// <summary>In a larger table, longer chains cost fuel: keys can be crafted to collide, and each step can miss the processor's caches.</summary>
+    private const int FreeStepsInLarge = 4;
 
     /// <summary>Hashing a longer string costs fuel.</summary>
     private const int FreeLength = 63;
@@ -49,6 +49,9 @@ internal abstract partial class HashTable : HeapObject
     /// <summary>The bytes charged for each entry.</summary>
     public const long EntryBytes = 48;
 
+    /// <summary>The fuel for each key that an operation on a whole collection looks up. A lookup can miss the processor's caches many times.</summary>
+    public const long LookupFuel = 3;
+
     public int Count { get; private set; }
 
     /// <summary>The seed with which this table hashes strings.</summary>
@@ -56,7 +59,7 @@ internal abstract partial class HashTable : HeapObject
 
     internal override DictObject? Attributes { get; set; }
 
-    private int FreeChain => _buckets?.Length > CachedBuckets ? FreeStepsInLarge : FreeSteps;
+    private int FreeChain => _used > FreeSteps ? FreeStepsInLarge : FreeSteps;
 
     /// <summary>
     /// The exclusive upper bound of entry indexes. To enumerate, go from 0 to this value and skip indexes where
@@ -340,6 +343,8 @@ internal abstract partial class HashTable : HeapObject
             index = at;
             if (!PlainData.TryEquals(meter, entries[at].Key, key, out bool equal)) return false;
             if (equal) return true;
+            // Only crafted keys often have equal hashes, and comparing short ones is otherwise free.
+            if (_used > FreeSteps || key.Ref is not string) meter.Work(2);
         }
         index = -1;
         return true;

@@ -65,7 +65,7 @@ internal static class CollectionsModule
     {
         var counts = call.Object<DictObject>(0);
         if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items)) return Iterables.Leave(ref call, 1);
-        call.Work(items.Length);
+        call.Work(HashTable.LookupFuel * items.Length);
         for (int index = 0; index < items.Length; index++)
         {
             Value item = items[index];

@@ -11,6 +11,9 @@ internal static class ProgramsModule
     /// <summary>The prefix of the host requests that this module makes.</summary>
     public const string Prefix = "iridium.";
 
+    /// <summary>The price of a request that addresses a program, which the host must find, perhaps in its store.</summary>
+    private const int MessageFuel = 700;
+
     /// <summary>Bounds what a reference can hold. The runtime applies the exact rules when the reference is used.</summary>
     private const int MaxNameLength = 512;
 
@@ -154,8 +157,11 @@ internal static class ProgramsModule
     };
 
     public static Value Ask(
-        ref NativeCall call, [Bounded("It is a literal.")] string what, [Bounded("Each caller lists them.")] params ReadOnlySpan<Value> arguments) =>
-        call.RequestFromHost(new TupleObject(Prefix + what, new TupleObject(arguments)));
+        ref NativeCall call, [Bounded("It is a literal.")] string what, [Bounded("Each caller lists them.")] params ReadOnlySpan<Value> arguments)
+    {
+        if (what is "call" or "send" or "find" or "watch" or "end") call.Work(MessageFuel);
+        return call.RequestFromHost(new TupleObject(Prefix + what, new TupleObject(arguments)));
+    }
 
     [Bounded("It creates a static class.")]
     private static ClassObject CreateHostTimeout()
@@ -187,6 +193,7 @@ internal static class ProgramsModule
     {
         if (call[0].Ref is not ModuleObject module || module.IsLibrary)
             return call.Raise(ErrorKind.TypeError, $"start() takes a module of the program, not {Describe(call[0])}");
+        call.Work(MessageFuel);
         return Ask(ref call, "start", module.Name, call.String(1), call.String(2), PlainData.Unwrap(call[3]).Bits != 0);
     }
 

@@ -80,7 +80,7 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
         if (_sources is not [{ Ref: IteratorObject left }, { Ref: IteratorObject right }] || left == right) return false;
         ReadOnlySpan<Value> keys = Untouched(left), items = Untouched(right);
         if (keys.IsEmpty || keys.Length != items.Length) return false;
-        meter.Work(keys.Length);
+        meter.Work(HashTable.LookupFuel * keys.Length);
         dict.Reserve(meter, Math.Min(keys.Length, TableKeys.MaxReserved));
         for (int index = 0; index < keys.Length; index++)
             if (!dict.TrySet(meter, keys[index], items[index])) return false;

@@ -78,7 +78,7 @@ internal static class DictMembers
         if (source.Ref is DictObject more && (more.Class.IsBuiltIn || call.Machine.FindMember(source, "keys").Ref is NativeFunction))
         {
             if (dict.TryCopyFrom(call.Meter, more)) return result;
-            call.Work(more.Count);
+            call.Work(HashTable.LookupFuel * more.Count);
             more.ChargeForDeletedEntries(call.Meter);
             for (int index = 0; index < more.End; index++)
             {
@@ -92,7 +92,7 @@ internal static class DictMembers
             || !Iterables.TryTake(ref call, source, out ReadOnlySpan<Value> pairs))
             return call.Machine.Outcome == NativeOutcome.Nothing
                 ? call.Defer("dict_fill", dict, source, result) : default;
-        call.Work(2 * pairs.Length);
+        call.Work((1 + HashTable.LookupFuel) * pairs.Length);
         dict.Reserve(call.Meter, Math.Min(pairs.Length, TableKeys.MaxReserved));
         for (int index = 0; index < pairs.Length; index++)
         {
@@ -214,7 +214,7 @@ internal static class DictMembers
         if (!type.IsBuiltIn || !Iterables.TryGet(ref call, call[1], out ReadOnlySpan<Value> keys))
             return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("dict_from_keys", type, call[1], call[2]) : default;
         var dict = new DictObject(call.Meter, type);
-        call.Work(keys.Length);
+        call.Work(HashTable.LookupFuel * keys.Length);
         dict.Reserve(call.Meter, Math.Min(keys.Length, TableKeys.MaxReserved));
         foreach (Value key in keys)
             if (!dict.TrySet(call.Meter, key, call[2])) return call.Defer("dict_from_keys", type, call[1], call[2]);

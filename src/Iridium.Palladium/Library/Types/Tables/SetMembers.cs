@@ -143,7 +143,7 @@ internal static class SetMembers
     {
         if (set.TryCopyFrom(meter, other)) return true;
         if (set.Count > 0) return TryKeep(meter, set, other, set, isIn: false);
-        meter.Work(other.Count);
+        meter.Work(HashTable.LookupFuel * other.Count);
         other.ChargeForDeletedEntries(meter);
         set.Reserve(meter, other.Count);
         for (int index = other.Start; index < other.End; index++)
@@ -154,7 +154,7 @@ internal static class SetMembers
     /// <summary>Removes the keys that a larger table has too, in the time that the set takes.</summary>
     private static bool TryRemoveCommon(Meter meter, SetObject set, HashTable large)
     {
-        meter.Work(set.Count);
+        meter.Work(HashTable.LookupFuel * set.Count);
         set.ChargeForDeletedEntries(meter);
         for (int index = set.Start; index < set.End; index++)
         {
@@ -240,7 +240,7 @@ internal static class SetMembers
         for (int index = part.Start; index < part.End; index++)
         {
             if (!part.IsAt(index)) continue;
-            meter.Work(1);
+            meter.Work(HashTable.LookupFuel);
             if (!whole.TryFindFrom(meter, part, index, out int found)) return null;
             if (found >= 0 != isIn) return false;
         }
@@ -254,7 +254,7 @@ internal static class SetMembers
         if (!Iterables.TryOpen(ref call, source, out Value iterator)) return null;
         while (call.Machine.TryNext(iterator, out Value key))
         {
-            call.Work(1);
+            call.Work(HashTable.LookupFuel);
             if (!whole.TryFind(call.Meter, key, out int found)) return null;
             if (found >= 0 != isIn) return false;
         }
@@ -329,7 +329,7 @@ internal static class SetMembers
     /// <summary>The members of a small set that a large one has too, in the large one's order; null if the program has to compare.</summary>
     internal static Value? TryIntersectWithSmall(Meter meter, HashTable large, HashTable small)
     {
-        meter.Work(4L * small.Count);
+        meter.Work((3 + HashTable.LookupFuel) * small.Count);
         small.ChargeForDeletedEntries(meter);
         var common = new MeteredList<(int InLarge, int InSmall)>(meter);
         for (int index = small.Start; index < small.End; index++)
@@ -360,7 +360,7 @@ internal static class SetMembers
 
     private static bool TryToggleFew(ref NativeCall call, SetObject set, SetObject other)
     {
-        call.Work(2L * other.End);
+        call.Work((1 + HashTable.LookupFuel) * other.End);
         int[] found = call.Meter.Scratch<int>(other.End);
         for (int index = 0; index < other.End; index++)
             if (other.IsAt(index) && !set.TryFind(call.Meter, other.KeyAt(index), out found[index])) return false;
@@ -375,7 +375,7 @@ internal static class SetMembers
     /// <summary>Adds the keys of one set that are, or are not, in another.</summary>
     private static bool TryKeep(Meter meter, SetObject result, HashTable from, HashTable other, bool isIn)
     {
-        meter.Work(from.Count);
+        meter.Work(HashTable.LookupFuel * from.Count);
         from.ChargeForDeletedEntries(meter);
         for (int index = 0; index < from.End; index++)
         {

@@ -16,7 +16,7 @@ internal static class TableKeys
     /// <returns>False if user code is needed. Some keys might already have been added.</returns>
     public static bool TryAddAll(Meter meter, SetObject set, ReadOnlySpan<Value> keys)
     {
-        meter.Work(keys.Length);
+        meter.Work(HashTable.LookupFuel * keys.Length);
         set.Reserve(meter, Math.Min(keys.Length, MaxReserved));
         foreach (Value key in keys)
             if (!set.TryAdd(meter, key)) return false;
@@ -26,7 +26,7 @@ internal static class TableKeys
     /// <summary>Removes the keys that are present. The result is the same as for <see cref="TryAddAll"/>.</summary>
     public static bool TryRemoveAll(Meter meter, SetObject set, ReadOnlySpan<Value> keys)
     {
-        meter.Work(keys.Length);
+        meter.Work(HashTable.LookupFuel * keys.Length);
         foreach (Value key in keys)
         {
             if (!set.TryFind(meter, key, out int index)) return false;
