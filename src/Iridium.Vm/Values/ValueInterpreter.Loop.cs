@@ -17,6 +17,7 @@ internal static unsafe partial class ValueInterpreter
         ref Value r = ref machine.Window;
         Value result;
         int test;
+        machine.IsInFastPath = true;
 
         while (true)
         {
@@ -353,6 +354,7 @@ internal static unsafe partial class ValueInterpreter
         Moved:
             while (machine.Settle() > (long)machine.Next && machine.HasPending && machine.Stopped == Stop.OutOfFuel) machine.RunPending();
             if (machine.Stopped != Stop.OutOfFuel) return;
+            machine.IsInFastPath = true;
         Switched:
             if (machine.FrameOf(machine.Depth).Locals is not null) return;
             op = machine.Next;

@@ -170,8 +170,13 @@ internal static unsafe partial class ValueInterpreter
     {
         try
         {
+            machine.IsInFastPath = false;
             run(machine);
             return null;
+        }
+        catch (Exception bug) when (machine.IsInFastPath && bug is not (HostFailureException or OutOfMemoryException or InsufficientExecutionStackException))
+        {
+            throw new HostFailureException("A fast path of the engine failed. This is a bug in Iridium; please report it.", bug);
         }
         catch (ProgramError error)
         {

@@ -493,7 +493,8 @@ def no_type_check(arg):
 
 def dataclass_transform(*, eq_default=True, order_default=False, kw_only_default=False, frozen_default=False,
                         field_specifiers=(), **kwargs):
-    options = locals()
+    options = {"eq_default": eq_default, "order_default": order_default, "kw_only_default": kw_only_default,
+               "frozen_default": frozen_default, "field_specifiers": field_specifiers, "kwargs": kwargs}
     return lambda target: _noted(target, "__dataclass_transform__", options)
 
 

@@ -99,6 +99,7 @@ internal sealed unsafe class CompiledBody
     private bool TryRun(ValueMachine machine)
     {
         if (!HasStack(machine)) return false;
+        machine.IsInFastPath = true;
         Code(machine, null, null, null, (int)(machine.Next - _start));
         return true;
     }
@@ -135,6 +136,7 @@ internal sealed unsafe class CompiledBody
             else if (machine.Depth == depth)
             {
                 machine.FrameOf(depth).FirstMoved = 0;
+                machine.IsInFastPath = true;
                 return (int)(machine.Next - _start);
             }
             else if (machine.Program.FunctionAt(machine.Next).Compiled is { } callee)

@@ -136,7 +136,12 @@ internal static class CoreFunctions
     private static Value Globals(ref NativeCall call) => call.Machine.GetAttribute(call.Machine.CurrentModule, "__dict__");
 
     private static Value Locals(ref NativeCall call) => (call.Machine.Function.Code.Kind & FunctionKind.Module) != 0
-        ? Globals(ref call) : call.Machine.LocalsOf(call.Machine.Depth);
+        ? Globals(ref call) : CallerVariables(call.Machine);
+
+    /// <summary>A program can pass <c>locals</c> to the library as a callback. The library's variables hold objects that the VM trusts.</summary>
+    private static DictObject CallerVariables(ValueMachine machine) =>
+        machine.Function.Code is var code && machine.Program.Modules[code.Module].IsLibrary && (code.Kind & FunctionKind.ClassBody) == 0
+            ? new DictObject(machine.Meter) : machine.LocalsOf(machine.Depth);
 
     private static Value Variables(ref NativeCall call)
     {
@@ -148,7 +153,7 @@ internal static class CoreFunctions
 
     private static Value Names(ref NativeCall call)
     {
-        if (!call.Has(0)) return call.Defer("sorted_keys", call.Machine.LocalsOf(call.Machine.Depth));
+        if (!call.Has(0)) return call.Defer("sorted_keys", CallerVariables(call.Machine));
         Value own = call.Machine.FindMember(call[0], "__dir__");
         return own.Ref is FunctionObject or BoundMethod
             ? call.Defer("names_by_method", own, call[0]) : call.Machine.ListNames(call[0]);

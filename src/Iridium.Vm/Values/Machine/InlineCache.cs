@@ -134,7 +134,7 @@ internal sealed class InlineCache
     public bool TryLoadCallee(ValueMachine machine, Value target, ref Value callee)
     {
         HeapObject? item = target.Object;
-        if (Place is MemberPlace.Method or MemberPlace.ClassMethod && (OwnName is null || !OwnAttribute(machine, item!).IsBound))
+        if (Place is MemberPlace.Method or MemberPlace.ClassMethod && (OwnName is null || item is null || !OwnAttribute(machine, item).IsBound))
         {
             FastPaths.Put(ref Unsafe.Add(ref callee, 1), Place == MemberPlace.Method ? target : Owner!);
             FastPaths.Put(ref callee, Member);

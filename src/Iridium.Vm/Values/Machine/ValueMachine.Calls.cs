@@ -297,6 +297,7 @@ public sealed unsafe partial class ValueMachine
     private bool Continue(bool done)
     {
         if (!done) return false;
+        if (Depth == 0) ThrowFrameChanged();
         FrameOf(Depth).FirstMoved = 0;
         Next++;
         return false;

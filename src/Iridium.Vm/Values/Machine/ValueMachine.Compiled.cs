@@ -13,12 +13,25 @@ public sealed unsafe partial class ValueMachine
     /// <summary>The fuel of calls that have ended since <see cref="HotBodies"/> took a sample. Only the choice of engine depends on it.</summary>
     internal long UnsampledFuel;
 
+    /// <summary>
+    /// Whether an engine is running its own code. It then enters and leaves functions without updating <see cref="Next"/>, so an exception
+    /// could not be matched with a handler, or with the registers of the current frame. No fast path may throw.
+    /// </summary>
+    internal bool IsInFastPath;
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private void BeginInstruction(Op* op)
+    {
+        Next = op;
+        IsInFastPath = false;
+        Meter.BeginInstruction();
+    }
+
     /// <summary>Executes any instruction.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     internal bool Perform(Op* op)
     {
-        Next = op;
-        Meter.BeginInstruction();
+        BeginInstruction(op);
         return Execute(op) && SettleAfter(op);
     }
 
@@ -26,8 +39,7 @@ public sealed unsafe partial class ValueMachine
     [MethodImpl(MethodImplOptions.NoInlining)]
     internal bool PerformBinary(Op* op, Value* locals)
     {
-        Next = op;
-        Meter.BeginInstruction();
+        BeginInstruction(op);
         return Binary(op, ref *locals) && SettleAfter(op);
     }
 
@@ -35,8 +47,7 @@ public sealed unsafe partial class ValueMachine
     [MethodImpl(MethodImplOptions.NoInlining)]
     internal bool PerformCall(Op* op)
     {
-        Next = op;
-        Meter.BeginInstruction();
+        BeginInstruction(op);
         return CallRegisters(op) && SettleAfter(op);
     }
 
@@ -67,8 +78,7 @@ public sealed unsafe partial class ValueMachine
         if (!native.Parameters.CollectsOnlyRest || native.TakesClass || count < named || count >= FreeArguments || native.ParameterCount > room
             || !Meter.HasRoom(TupleObject.BytesFor(count - named)))
             return PerformCall(op);
-        Next = op;
-        Meter.BeginInstruction();
+        BeginInstruction(op);
         Meter.Take(TupleObject.BytesFor(count - named));
         Locals.Store(first + named, new TupleObject(MemoryMarshal.CreateReadOnlySpan(ref first[named], count - named)));
         return CompleteInLocals(op, native, callee, first, named + 1);
@@ -82,8 +92,7 @@ public sealed unsafe partial class ValueMachine
         if (MakerOf(type, count) is not { } maker) return PerformCall(op);
         if (maker.FastPath != FastPath.None)
         {
-            Next = op;
-            Meter.BeginInstruction();
+            BeginInstruction(op);
             if (CreateInline(maker.FastPath, type, MemoryMarshal.CreateReadOnlySpan(ref *first, count)) is { IsBound: true } made)
             {
                 Locals.Store(callee, made);
@@ -98,8 +107,7 @@ public sealed unsafe partial class ValueMachine
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool RunInLocals(Op* op, NativeFunction native, Value* result, Value* first, int count)
     {
-        Next = op;
-        Meter.BeginInstruction();
+        BeginInstruction(op);
         return CompleteInLocals(op, native, result, first, count);
     }
 
@@ -124,8 +132,7 @@ public sealed unsafe partial class ValueMachine
         FunctionBody body = function.Body;
         if (!body.MakesGenerator || count != body.FirstCell || count != body.Positional || body.CellsFuel != 0) return PerformCall(op);
         body.Prepare();
-        Next = op;
-        Meter.BeginInstruction();
+        BeginInstruction(op);
         EnsureStack(Base + op->A / Op.Bytes + (int)(first - callee) + body.Registers);
         var registers = new Value[body.Registers];
         for (int index = 0; index < count; index++) FastPaths.Initialize(ref registers[index], first[index]);
@@ -140,8 +147,7 @@ public sealed unsafe partial class ValueMachine
     {
         ref Value source = ref locals[op->B / Op.Bytes];
         if (source.Ref is not NativeIterator iterator) return Perform(op);
-        Next = op;
-        Meter.BeginInstruction();
+        BeginInstruction(op);
         Value item = NextOf(iterator, source);
         if (!item.IsBound) return EndOrComplete(op) && SettleAfter(op);
         Locals.Store(locals + op->A / Op.Bytes, item);
@@ -214,8 +220,7 @@ public sealed unsafe partial class ValueMachine
     [MethodImpl(MethodImplOptions.NoInlining)]
     internal void PerformReturn(Op* op, Value result)
     {
-        Next = op;
-        Meter.BeginInstruction();
+        BeginInstruction(op);
         Return(result);
     }
 

@@ -51,7 +51,7 @@ public sealed unsafe partial class ValueMachine
         // close() raises a GeneratorExit that must not propagate to the caller.
         bool closes = exception.Class == Classes.Of(ErrorKind.GeneratorExit) && !_arguments[0].IsBound;
         // Close stores its result, so any other use of it needs a frame in between.
-        if (closes && kind is not (ReturnKind.Store or ReturnKind.End) && HasPrelude("call_special"))
+        if (closes && kind != ReturnKind.Store && HasPrelude("call_special"))
             return Invoke(kind, PreludeFunction("call_special"), ["close", generator]);
         // The frame that is current afterwards can be that of any generator in a chain of `yield from`.
         return Continue(ThrowInto(closes ? ReturnKind.Close : kind, generator, exception));

@@ -214,6 +214,7 @@ public sealed unsafe partial class ValueMachine
     {
         // The engines index registers without bounds checks, so they must never continue one function on the frame of another.
         if (Next != op) ThrowFrameChanged();
+        IsInFastPath = true;
         if (Meter.Debt == 0 || Settle() > (long)(op + 1)) return true;
         Next = op + 1;
         return false;
