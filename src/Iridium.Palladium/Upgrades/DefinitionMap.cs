@@ -57,6 +57,8 @@ internal sealed class DefinitionMap
     public void Add(HeapObject item, Value counterpart)
     {
         if (item.Mark == HeapObject.Shared || counterpart.Ref is not HeapObject other || _counterparts.ContainsKey(item)) return;
+        // A decorator can return anything. Frames, instances and closures rely on the type and the state of these objects.
+        if (item is GeneratorObject || item is HashTable or CellObject && item.GetType() != other.GetType()) return;
         if (item is ClassObject type && (other is not ClassObject { IsBuiltIn: false } same || !CanReplace(type, same))) return;
         _counterparts[item] = other;
         _targets.Add(other);

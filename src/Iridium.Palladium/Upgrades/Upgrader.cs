@@ -118,7 +118,7 @@ internal sealed class Upgrader
         foreach ((int slot, int target) in _link.Working.Globals.Index())
         {
             if (Live.Globals[slot].IsBound && !_link.IsLibrary(target) && !VariableMerger.IsSpecial(_link.NameOf(target)))
-                variables.Set(meter, _link.KeyOf(target), Live.Globals[slot]);
+                variables.Set(meter, _link.KeyOf(target), GrowingString.Peek(Live.Globals[slot], meter));
         }
         return variables;
     }

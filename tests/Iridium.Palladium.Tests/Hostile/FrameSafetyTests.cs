@@ -67,6 +67,15 @@ public sealed class FrameSafetyTests
     public void The_variables_of_the_library_cannot_be_read_through_a_callback() =>
         Assert.Equal(Stop.Halted, Interpreter.Instance.Run(Start("assert not next(iter(locals, None))"), 100_000, []).Stop);
 
+    [Fact]
+    public void An_exit_whose_message_exits_again_pays_for_its_tracebacks() => Assert.IsAssignableFrom<PythonException>(Record.Exception(() => PythonScript.Compile("""
+        import types
+        class A: pass
+        a = A()
+        A.__str__ = types.MethodType(exit, a)
+        exit(a)
+        """).Start()));
+
     private static Machine Start(string source) =>
         new(Verifier.Verify(PythonScript.Compile(source).Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
 }

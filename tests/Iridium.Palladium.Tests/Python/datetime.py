@@ -29,3 +29,19 @@ print(copy.replace(summer, hour=1), attempt(lambda: summer.replace(day=None)), s
 print(datetime.fromisoformat("2024-01-01 10:00:00 +0100"), attempt(lambda: datetime.fromtimestamp(17e17)))
 print(time.mktime((2024, 14, 35, 25, 0, 0, 0, 0, -1)), time.strftime("%Z %z", time.gmtime(0)),
       time.strptime("+0100", "%z").tm_gmtoff)
+
+
+import datetime as dates
+import decimal
+
+
+class OwnZone(dates.tzinfo):
+    def utcoffset(self, moment): return dates.timedelta(0)
+    def dst(self, moment): return None
+    def tzname(self, moment): return "own"
+    def __repr__(self): return "OwnZone()"
+
+
+for own in dates.datetime(2020, 1, 1, tzinfo=OwnZone()), dates.time(1, tzinfo=OwnZone()):
+    print([1, own, 2], {"a": own}, own, repr(own), f"<{own}|{own!r}|{own:%Z}|{[own]}>", "<%s %r>" % (own, own), "<{} {!r}>".format(own, own))
+print(decimal.Decimal("1.5").__reduce_ex__(2), dates.timedelta(1, 2).__reduce__())

@@ -33,6 +33,39 @@ public class UpgradeTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public void A_string_that_was_being_built_is_a_plain_string_in_the_new_version()
+    {
+        var program = new UpgradedProgram("text = ''\ndef grow():\n    global text\n    text = 'a'\nfor i in range(300): text += 'abc'");
+        program.Upgrade("text = ''\ndef grow():\n    global text\n    text = 'a'\ndef show(): return [type(text).__name__]");
+        Assert.Equal("['str']", program.Call("show"));
+    }
+
+    /// <summary>The frame would otherwise be suspended into a generator that has no registers.</summary>
+    [Fact]
+    public void A_running_generator_is_not_replaced_by_its_definition()
+    {
+        const string Source = """
+            import time
+            def start(function):
+                started = function()
+                if __name__ != "__main__": started.close()
+                return started
+            @start
+            def running():
+                time.time()
+                yield 1
+            if __name__ == "__main__": next(running)
+            """;
+        var machine = new Machine(UpgradedProgram.Compile(Source));
+        Assert.Equal(Stop.Waiting, Interpreter.Instance.Run(machine, 100_000, []).Stop);
+
+        UpgradeResult result = Upgrader.Run(new UpgradeRequest(machine, UpgradedProgram.Compile($"{Source}\nV = 2"), new UpgradedProgram("")));
+
+        Vm.Values.ValueMachine values = Assert.IsType<UpgradeResult.Upgraded>(result).Machine.Values!;
+        Assert.Contains(values.Frames, frame => frame.Generator is { IsRunning: true, IsCompleted: false });
+    }
+
+    [Fact]
     public void A_removed_variable_is_set_aside_and_comes_back_unless_it_is_pruned()
     {
         var program = new UpgradedProgram(Cards);

@@ -170,13 +170,15 @@ internal static class Representation
     private static bool ShowsModule(ClassObject type) =>
         type is not ({ Module: "builtins" or "" } or { Module: "types", IsBuiltIn: true, Name: not ("GenericAlias" or "UnionType") });
 
-    /// <summary>Appends the result of a native method that never needs user code.</summary>
+    /// <summary>Appends the result of a native method, unless that needs user code, as a time in a program's zone does.</summary>
     private static bool TryAppendResult(ref TextBuffer buffer, ValueMachine machine, NativeFunction method, Value self)
     {
         using Meter.NestingScope scope = machine.Meter.Nest(ValueMachine.LevelsOfCall);
         var call = new NativeCall(machine, ref self, 1, method);
         machine.Meter.Work(method.Price);
-        if (method.Code(ref call).Ref is not string text) return false;
+        Value result = method.Code(ref call);
+        machine.WithdrawCall();
+        if (result.Ref is not string text) return false;
         buffer.Append(text);
         return true;
     }

@@ -74,6 +74,7 @@ internal ref struct TextTemplate
         else done = conversion == 'r'
             ? Representation.TryAppend(ref buffer, _machine, value)
             : Representation.TryAppendText(ref buffer, _machine, value);
+        _machine.WithdrawCall();
         if (!done) buffer.Truncate(start);
         return done;
     }

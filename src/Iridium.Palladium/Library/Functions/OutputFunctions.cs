@@ -34,8 +34,16 @@ internal static class OutputFunctions
         buffer.Release();
         if (call.Machine.Outcome != NativeOutcome.Nothing) return default;
         return Formatting.Representation.HasUserFormatting(call.Machine, value)
-            ? CallFormatter(ref call, value, "__repr__", "repr_by_method") : call.Defer("repr_by_parts", value);
+            ? CallFormatter(ref call, value, "__repr__", "repr_by_method") : DeferOwnRepr(ref call, value);
     }
+
+    /// <summary>Either a part of the value needs user code, or its own native method does.</summary>
+    public static Value DeferOwnRepr(ref NativeCall call, Value value) =>
+        NativeFormatter(ref call, value, "__repr__") is { } native ? call.Call(native, value) : call.Defer("repr_by_parts", value);
+
+    private static NativeFunction? NativeFormatter(ref NativeCall call, Value value, string method) =>
+        value.Ref is LibraryObject item && !CompoundText.IsCompound(item)
+        && call.Machine.FindMember(value, method).Ref is NativeFunction { Owner: not "object" } native ? native : null;
 
     /// <summary>A plain function needs no binding, which takes longer than most of these methods.</summary>
     private static Value CallFormatter(ref NativeCall call, Value value, string method, string prelude) =>
@@ -59,6 +67,11 @@ internal static class OutputFunctions
     {
         if (call.Machine.Outcome == NativeOutcome.Nothing)
         {
+            if (NativeFormatter(ref call, value, "__str__") is { } native)
+            {
+                buffer.Release();
+                return call.Call(native, value);
+            }
             if (!isOwn && Formatting.Representation.HasUserFormatting(call.Machine, value, "__str__"))
             {
                 buffer.Release();

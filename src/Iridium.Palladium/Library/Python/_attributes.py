@@ -4,7 +4,7 @@ from copy import _recipe, _state
 from sys import getsizeof
 
 
-def reduce(target): return _method(target, _recipe)
+def reduce(target): return _method(target, _reduce)
 def reduce_ex(target): return _method(target, _reduce_ex)
 def getstate(target): return _method(target, _state)
 def sizeof(target): return _method(target, getsizeof)
@@ -21,7 +21,19 @@ def _method(target, function):
 
 
 def _reduce_ex(self, protocol, /):
-    return (special(self, "__reduce__") or _recipe)(self)
+    return (special(self, "__reduce__") or _reduce)(self)
+
+
+def _reduce(self):
+    """For `copy`, an immutable library object needs no recipe. Serializers such as PyYAML need one."""
+    recipe = _recipe(self)
+    if recipe == "Decimal":
+        return type(self), (str(self),)
+    clock = "hour minute second microsecond tzinfo"
+    fields = {"timedelta": "days seconds microseconds", "date": "year month day", "time": clock, "datetime": "year month day " + clock}
+    if isinstance(recipe, str) and recipe in fields:
+        return type(self), tuple([getattr(self, name) for name in fields[recipe].split()])
+    return recipe
 
 
 class frame:

@@ -18,7 +18,7 @@ internal static class ObjectFormatting
         var buffer = new TextBuffer(call.Meter);
         if (Formatting.Representation.TryAppend(ref buffer, call.Machine, call[0], isOwn: true)) return buffer.Finish();
         buffer.Release();
-        return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("repr_by_parts", call[0]) : default;
+        return call.Machine.Outcome == NativeOutcome.Nothing ? OutputFunctions.DeferOwnRepr(ref call, call[0]) : default;
     }
 
     public static Value Text(ref NativeCall call) => OutputFunctions.Text(ref call, call[0], isOwn: true);

@@ -170,9 +170,9 @@ public sealed unsafe partial class ValueMachine
     private bool IsEnding(int depth) => Frames[depth].Kind is ReturnKind.Report or ReturnKind.Exit;
 
     /// <summary>Ends the program with an uncaught exception, after letting the program describe it.</summary>
-    [Amortized("MayBeCaught has charged for each frame.")]
     private bool EndWithUncaught(ExceptionObject exception, bool isAgain = false)
     {
+        Meter.Work(Depth);
         Op* at = Next;
         for (int depth = Depth; depth > 0; at = Frames[depth--].Call)
         {

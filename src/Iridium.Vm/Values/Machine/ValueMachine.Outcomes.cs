@@ -97,6 +97,12 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>An image stored by an earlier release keeps the prelude, and the behavior, of that release.</summary>
+    /// <summary>Withdraws the call that a native function has asked for, because its native caller cannot wait for one.</summary>
+    internal void WithdrawCall()
+    {
+        if (Outcome == NativeOutcome.Deferred) Outcome = NativeOutcome.Nothing;
+    }
+
     internal bool HasPrelude(string name) => Program.HasPrelude(name);
 
     /// <summary>

@@ -95,7 +95,8 @@ public sealed unsafe partial class ValueMachine
         for (int depth = 1; depth <= Depth; depth++)
         {
             if (Frames[depth].Generator is { } generator
-                && (!Frames[depth].IsSpecial || generator.Body != Program.FunctionAt(depth == Depth ? Next : Frames[depth + 1].Call)))
+                && (!Frames[depth].IsSpecial || !IsEnding(depth) && (!generator.IsRunning || generator.IsCompleted)
+                    || generator.Body != Program.FunctionAt(depth == Depth ? Next : Frames[depth + 1].Call)))
                 return false;
         }
         return true;

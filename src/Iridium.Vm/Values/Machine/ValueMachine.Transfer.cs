@@ -32,7 +32,7 @@ public sealed unsafe partial class ValueMachine
                 frame.InPlace = frame.InPlace?.ToArray();
             }
             Next = Relocate(other.Next);
-            (Stopped, Request, _replyKind) = (other.Stopped, other.Request, other._replyKind);
+            (Stopped, Request, _replyKind, Uncaught) = (other.Stopped, other.Request, other._replyKind, other.Uncaught);
             (HasPending, _pendingKind, _callee, _arguments, _keywords) = (other.HasPending, other._pendingKind, other._callee, other._arguments, other._keywords);
         }
         RecursionLimit = other.RecursionLimit;
