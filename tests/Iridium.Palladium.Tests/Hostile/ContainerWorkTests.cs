@@ -1,6 +1,4 @@
-using Iridium.Palladium.Library;
-using Iridium.Vm.Execution;
-using Iridium.Vm.Image;
+using static Iridium.Palladium.Tests.Hostile.Scripts;
 
 namespace Iridium.Palladium.Tests.Hostile;
 
@@ -31,11 +29,4 @@ public sealed class ContainerWorkTests
     [Fact]
     public void A_view_of_values_is_not_searched_as_one_of_pairs() =>
         FuelOf("d = {1: 2}\ntry: type(d.keys()).__contains__(d.values(), 1)\nexcept TypeError: pass");
-
-    private static long FuelOf(string source)
-    {
-        var machine = new Machine(Verifier.Verify(PythonScript.Compile(source).Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
-        Assert.Equal(Stop.Halted, Interpreter.Instance.Run(machine, 10_000_000, []).Stop);
-        return machine.FuelUsed;
-    }
 }

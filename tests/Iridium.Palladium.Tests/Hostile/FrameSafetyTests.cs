@@ -1,7 +1,7 @@
 using Iridium.Palladium.Library;
 using Iridium.Vm.Execution;
-using Iridium.Vm.Image;
 using Iridium.Vm.Values;
+using static Iridium.Palladium.Tests.Hostile.Scripts;
 
 namespace Iridium.Palladium.Tests.Hostile;
 
@@ -75,7 +75,4 @@ public sealed class FrameSafetyTests
         A.__str__ = types.MethodType(exit, a)
         exit(a)
         """).Start()));
-
-    private static Machine Start(string source) =>
-        new(Verifier.Verify(PythonScript.Compile(source).Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
 }

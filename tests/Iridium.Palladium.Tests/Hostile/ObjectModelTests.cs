@@ -1,7 +1,6 @@
-using Iridium.Palladium.Library;
 using Iridium.Vm.Execution;
-using Iridium.Vm.Image;
 using Iridium.Vm.Values;
+using static Iridium.Palladium.Tests.Hostile.Scripts;
 
 namespace Iridium.Palladium.Tests.Hostile;
 
@@ -160,14 +159,4 @@ public sealed class ObjectModelTests
             def __next__(self): raise ValueError
         for item in Failing(): pass
         """), 1_000_000, []).Stop);
-
-    private static Machine Run(string source)
-    {
-        Machine machine = Start(source);
-        Assert.Equal(Stop.Halted, Interpreter.Instance.Run(machine, 10_000_000, []).Stop);
-        return machine;
-    }
-
-    private static Machine Start(string source) =>
-        new(Verifier.Verify(PythonScript.Compile(source).Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
 }

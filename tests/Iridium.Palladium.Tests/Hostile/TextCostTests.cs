@@ -1,7 +1,5 @@
 using System.Text;
-using Iridium.Palladium.Library;
-using Iridium.Vm.Execution;
-using Iridium.Vm.Image;
+using static Iridium.Palladium.Tests.Hostile.Scripts;
 
 namespace Iridium.Palladium.Tests.Hostile;
 
@@ -65,12 +63,5 @@ public sealed class TextCostTests
         var output = new StringBuilder();
         PythonScript.Compile(source).Start(new Limits(), new PythonHost { Output = text => output.Append(text) });
         return output.ToString();
-    }
-
-    private static long FuelOf(string source)
-    {
-        var machine = new Machine(Verifier.Verify(PythonScript.Compile(source).Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
-        Assert.Equal(Stop.Halted, Interpreter.Instance.Run(machine, 10_000_000, []).Stop);
-        return machine.FuelUsed;
     }
 }

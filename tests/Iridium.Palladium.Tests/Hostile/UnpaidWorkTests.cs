@@ -1,7 +1,6 @@
-using Iridium.Palladium.Library;
 using Iridium.Vm.Execution;
-using Iridium.Vm.Image;
 using Iridium.Vm.Values;
+using static Iridium.Palladium.Tests.Hostile.Scripts;
 
 namespace Iridium.Palladium.Tests.Hostile;
 
@@ -117,16 +116,4 @@ public sealed class UnpaidWorkTests
     [Fact]
     public void A_suggestion_examines_a_bounded_number_of_names() =>
         Assert.Null(Suggestion.For("totel", Enumerable.Repeat("other", 10_000).Append("total")));
-
-    private static long FuelOf(string source) => Run(source).FuelUsed;
-
-    private static Machine Run(string source)
-    {
-        Machine machine = Start(source);
-        Assert.Equal(Stop.Halted, Interpreter.Instance.Run(machine, 10_000_000, []).Stop);
-        return machine;
-    }
-
-    private static Machine Start(string source) =>
-        new(Verifier.Verify(PythonScript.Compile(source).Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
 }
