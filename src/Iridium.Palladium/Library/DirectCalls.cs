@@ -67,7 +67,7 @@ internal static class DirectCalls
         int count = second.IsBound ? 2 : 1;
         if (native.Parameters.Count > arguments.Length || !native.Parameters.TryComplete(arguments, ref count)) return default;
         call.Work(native.Price);
-        var direct = new NativeCall(call.Machine, ref arguments[0], count, native);
+        var direct = new NativeCall(call.Machine, arguments[..count], native);
         long used = call.Meter.Used;
         return call.Meter.TakeResult(native.Code(ref direct), used);
     }

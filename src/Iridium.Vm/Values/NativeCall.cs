@@ -10,17 +10,13 @@ namespace Iridium.Vm.Values;
 /// </summary>
 internal ref struct NativeCall
 {
-    private readonly ref Value _arguments;
-
     /// <param name="machine">The calling machine.</param>
-    /// <param name="arguments">The first argument.</param>
-    /// <param name="count">The number of parameters.</param>
+    /// <param name="arguments">One value for each parameter.</param>
     /// <param name="function">Null when advancing an iterator.</param>
-    internal NativeCall(ValueMachine machine, ref Value arguments, int count, NativeFunction? function = null)
+    internal NativeCall(ValueMachine machine, Span<Value> arguments, NativeFunction? function = null)
     {
         Machine = machine;
-        _arguments = ref arguments;
-        Count = count;
+        Arguments = arguments;
         Function = function;
     }
 
@@ -34,19 +30,12 @@ internal ref struct NativeCall
     public readonly Meter Meter => Machine.Meter;
 
     /// <summary>The number of parameters.</summary>
-    public int Count { get; }
+    public readonly int Count => Arguments.Length;
 
     /// <summary>The arguments, in the order of the parameters.</summary>
-    public readonly Span<Value> Arguments => System.Runtime.InteropServices.MemoryMarshal.CreateSpan(ref _arguments, Count);
+    public Span<Value> Arguments { get; }
 
-    public readonly Value this[int index]
-    {
-        get
-        {
-            ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual((uint)index, (uint)Count);
-            return Unsafe.Add(ref _arguments, index);
-        }
-    }
+    public readonly Value this[int index] => Arguments[index];
 
     /// <summary>Whether the argument was passed or has a default.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -14,7 +14,7 @@ internal static unsafe partial class ValueInterpreter
     {
         Op* op = machine.Next;
         long budget = machine.Budget;
-        ref Value r = ref machine.Window;
+        ref Value r = ref machine.WindowFor(op, ref machine.Frames[machine.Depth], machine.Base);
         Value result;
         int test;
         machine.IsInFastPath = true;
@@ -27,7 +27,7 @@ internal static unsafe partial class ValueInterpreter
                     Copy(ref At(ref r, op->A), ref At(ref r, op->B));
                     break;
                 case (byte)Opcode.Const:
-                    Copy(ref At(ref r, op->A), ref Item(machine.Constants, op->D));
+                    Copy(ref At(ref r, op->A), ref machine.Constants[op->D]);
                     break;
                 case Special.Integer:
                     At(ref r, op->A) = new Value(Value.IntegerTag, *(long*)&op->D);
@@ -42,11 +42,11 @@ internal static unsafe partial class ValueInterpreter
                     At(ref r, op->A) = new Value(Value.BooleanTag, *(long*)&op->D);
                     break;
                 case (byte)Opcode.Getglobal:
-                    result = Item(machine.Globals, op->D);
-                    if (result.Ref is null) result = Item(machine.BuiltIns, op->D);
+                    result = machine.Globals[op->D];
+                    if (result.Ref is null) result = machine.BuiltIns[op->D];
                     goto Result;
                 case (byte)Opcode.Setglobal:
-                    Copy(ref Item(machine.Globals, op->D), ref At(ref r, op->A));
+                    Copy(ref machine.Globals[op->D], ref At(ref r, op->A));
                     break;
                 case (byte)Opcode.Getcell:
                     result = At(ref r, op->B).Ref is CellObject source ? source.Content : default;
@@ -189,7 +189,7 @@ internal static unsafe partial class ValueInterpreter
                 {
                     InlineCache cache = CacheOf(machine, op->E);
                     result = At(ref r, op->B).Ref is InstanceObject instance && cache.SlotShape == instance.Shape
-                        ? Item(instance.Slots, cache.Slot) : ReadCached(machine, cache, At(ref r, op->B));
+                        ? instance.Slots[cache.Slot] : ReadCached(machine, cache, At(ref r, op->B));
                     goto Result;
                 }
                 case (byte)Opcode.Setattr:
@@ -202,7 +202,7 @@ internal static unsafe partial class ValueInterpreter
                     result = GetItem(machine, At(ref r, op->B).Ref, At(ref r, op->C));
                     goto Result;
                 case Special.ConstantItem:
-                    result = At(ref r, op[1].B).Ref is DictObject dict ? ItemByName(machine, dict, Item(machine.Constants, op->D), op + 1) : default;
+                    result = At(ref r, op[1].B).Ref is DictObject dict ? ItemByName(machine, dict, machine.Constants[op->D], op + 1) : default;
                     if (result.Ref is null) goto case (byte)Opcode.Const;
                     op++;
                     goto Result;
@@ -267,9 +267,10 @@ internal static unsafe partial class ValueInterpreter
                         goto Result;
                     if (callee is not FunctionObject function || function.Body.PlainArguments != count || !TryPush(machine, op, function.Body))
                         goto case Special.CallNamed;
-                    r = ref Item(machine.Stack, machine.Base);
+                    Span<Value> registers = machine.StackWindow(machine.Base);
+                    r = ref registers[0];
                     if (!Unsafe.AreSame(ref r, ref first)) CopyArguments(ref r, ref first, count);
-                    FillFrame(ref r, function);
+                    FillFrame(registers, function);
                     budget += (byte*)function.Body.Start - (byte*)op - Op.Bytes;
                     op = function.Body.Start;
                     goto Arrive;
@@ -319,11 +320,11 @@ internal static unsafe partial class ValueInterpreter
 
         Return:
             {
-                ref Frame frame = ref machine.FrameOf(machine.Depth--);
+                ref Frame frame = ref machine.Frames[machine.Depth--];
                 machine.Base = frame.CallerBase;
-                ref Frame caller = ref Unsafe.Subtract(ref frame, 1);
+                ref Frame caller = ref machine.Frames[machine.Depth];
                 caller.FirstMoved = 0;
-                r = ref machine.InterpretedWindow(ref caller, frame.CallerBase);
+                r = ref machine.WindowFor(frame.Call, ref caller, frame.CallerBase);
                 // A newly constructed object is already in its register.
                 if (frame.Kind == ReturnKind.Store) Put(ref At(ref r, frame.Call->A), result);
                 frame.Kind = ReturnKind.Store;
@@ -347,7 +348,7 @@ internal static unsafe partial class ValueInterpreter
         Performed:
             budget = machine.Budget;
             // The stack might have been reallocated.
-            r = ref machine.InterpretedWindow(ref machine.FrameOf(machine.Depth), machine.Base);
+            r = ref machine.WindowFor(op, ref machine.Frames[machine.Depth], machine.Base);
             op++;
             continue;
 
@@ -356,10 +357,10 @@ internal static unsafe partial class ValueInterpreter
             if (machine.Stopped != Stop.OutOfFuel) return;
             machine.IsInFastPath = true;
         Switched:
-            if (machine.FrameOf(machine.Depth).Locals is not null) return;
+            if (machine.Frames[machine.Depth].Locals is not null) return;
             op = machine.Next;
             budget = machine.Budget;
-            r = ref machine.InterpretedWindow(ref machine.FrameOf(machine.Depth), machine.Base);
+            r = ref machine.WindowFor(op, ref machine.Frames[machine.Depth], machine.Base);
             goto Arrive;
         }
     }
@@ -390,7 +391,7 @@ internal static unsafe partial class ValueInterpreter
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Value NextItem(IteratorObject iterator) =>
         iterator.Kind == IteratorKind.List && iterator.Source.Ref is ListObject list && (ulong)iterator.Position < (ulong)list.Length
-            ? Item(list.Array, (int)iterator.Position++) : iterator.TakePlain();
+            ? list.Array[(int)iterator.Position++] : iterator.TakePlain();
 
     /// <summary>Pushes a frame for a simple call if there is room.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -400,7 +401,7 @@ internal static unsafe partial class ValueInterpreter
         int depth = machine.Depth + 1;
         int top = window + body.Registers;
         if (depth >= machine.PlainFrames || top + ValueMachine.Margin > machine.Stack.Length) return false;
-        ref Frame frame = ref machine.FrameOf(depth);
+        ref Frame frame = ref machine.Frames[depth];
         frame.Call = op;
         frame.CallerBase = machine.Base;
         frame.Top = top;
@@ -413,7 +414,7 @@ internal static unsafe partial class ValueInterpreter
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool ReturnsPlainly(ValueMachine machine, bool mayConstruct)
     {
-        ref Frame frame = ref machine.FrameOf(machine.Depth);
-        return !frame.IsSpecial && (frame.Kind == ReturnKind.Store || mayConstruct && frame.Kind == ReturnKind.Construct) && Unsafe.Subtract(ref frame, 1).Locals is null;
+        ref Frame frame = ref machine.Frames[machine.Depth];
+        return !frame.IsSpecial && (frame.Kind == ReturnKind.Store || mayConstruct && frame.Kind == ReturnKind.Construct) && machine.Frames[machine.Depth - 1].Locals is null;
     }
 }

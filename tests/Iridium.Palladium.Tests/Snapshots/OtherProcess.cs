@@ -90,6 +90,16 @@ public sealed class OtherProcess : IDisposable
             Sweep.MutationSweepTests.Sweep(int.Parse(first), int.Parse(count), factor is [var given] ? int.Parse(given) : 1);
             return;
         }
+        if (arguments is ["frames", var seed, var seeds])
+        {
+            Engines.FrameFuzzTests.Fuzz(int.Parse(seed), int.Parse(seeds));
+            return;
+        }
+        if (arguments is ["source", var number])
+        {
+            Console.Write(Engines.FrameProgram.Generate(int.Parse(number)));
+            return;
+        }
         if (arguments is ["growth"])
         {
             Console.WriteLine(Hostile.HostGrowthTests.MeasureGrowth());

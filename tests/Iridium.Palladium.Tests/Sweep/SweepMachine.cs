@@ -163,7 +163,7 @@ internal sealed class SweepMachine
         Value[] arguments = [.. native.Parameters.Defaults];
         call.Object<TupleObject>(1).Items.CopyTo(arguments);
         if (native.Parameters.TakesKeywords) arguments[^1] = new DictObject(call.Meter);
-        var inner = new NativeCall(call.Machine, ref arguments[0], arguments.Length, native);
+        var inner = new NativeCall(call.Machine, arguments, native);
         Assert.False(native.Code(ref inner).IsBound);
         const BindingFlags hidden = BindingFlags.NonPublic | BindingFlags.Instance;
         return call.Call(call.Machine.BuiltIn("max"), new TupleObject([((Value[])typeof(ValueMachine).GetField("_arguments", hidden)!.GetValue(call.Machine)!)[0]]));

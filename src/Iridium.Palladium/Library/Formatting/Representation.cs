@@ -174,7 +174,7 @@ internal static class Representation
     private static bool TryAppendResult(ref TextBuffer buffer, ValueMachine machine, NativeFunction method, Value self)
     {
         using Meter.NestingScope scope = machine.Meter.Nest(ValueMachine.LevelsOfCall);
-        var call = new NativeCall(machine, ref self, 1, method);
+        var call = new NativeCall(machine, new Span<Value>(ref self), method);
         machine.Meter.Work(method.Price);
         Value result = method.Code(ref call);
         machine.WithdrawCall();

@@ -59,7 +59,7 @@ internal static class ValueFormat
     {
         using Meter.NestingScope scope = machine.Meter.Nest(ValueMachine.LevelsOfCall);
         Span<Value> arguments = [self, specification];
-        var call = new NativeCall(machine, ref arguments[0], 2, method);
+        var call = new NativeCall(machine, arguments, method);
         machine.Meter.Work(method.Price);
         if (method.Code(ref call).Ref is not string text) return false;
         buffer.Append(text);

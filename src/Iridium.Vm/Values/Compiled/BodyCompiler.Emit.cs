@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Reflection;
 using System.Reflection.Emit;
-using System.Runtime.InteropServices;
 
 namespace Iridium.Vm.Values;
 
@@ -16,7 +15,6 @@ internal sealed unsafe partial class BodyCompiler
     private static readonly FieldInfo ValueRef = Field<Value>(nameof(Value.Ref)), ValueBits = Field<Value>(nameof(Value.Bits));
     private static readonly FieldInfo ShapeOfObject = Field<HeapObject>(nameof(HeapObject.Shape));
     private static readonly ConstructorInfo NewValue = typeof(Value).GetConstructor(Any, [typeof(object), typeof(long)])!;
-    private static readonly MethodInfo FirstOfValues = FirstElement<Value>(), FirstOfCaches = FirstElement<InlineCache>(), FirstOfPages = FirstElement<InlineCache[]>();
 
     /// <summary>The tags of <see cref="Value"/>.</summary>
     private static readonly Type Integer = (Type)Value.IntegerTag, Float = (Type)Value.FloatTag, Boolean = (Type)Value.BooleanTag, None = (Type)Value.NoneTag;
@@ -24,9 +22,6 @@ internal sealed unsafe partial class BodyCompiler
     private static MemberInfo Member(Type type, string name) => Members.GetOrAdd((type, name), static key => key.Item1.GetMember(key.Item2, Any).Single());
 
     private static FieldInfo Field<T>(string name) => (FieldInfo)Member(typeof(T), name);
-
-    private static MethodInfo FirstElement<T>() =>
-        typeof(MemoryMarshal).GetMethod(nameof(MemoryMarshal.GetArrayDataReference), [Type.MakeGenericMethodParameter(0).MakeArrayType()])!.MakeGenericMethod(typeof(T));
 
     private Label NewLabel() => _il.DefineLabel();
 
@@ -189,15 +184,12 @@ internal sealed unsafe partial class BodyCompiler
         SetFromValue(register);
     }
 
-    /// <summary>Points <see cref="_place"/> at an element of the array on the IL stack. The index is known to be in range.</summary>
+    /// <summary>Points <see cref="_place"/> at an element of the array on the IL stack.</summary>
     private void Locate(Action loadIndex)
     {
-        _il.Emit(OpCodes.Call, FirstOfValues);
         loadIndex();
-        Emit(OpCodes.Conv_U);
-        Load(4);
-        Emit(OpCodes.Shl);
-        Emit(OpCodes.Add);
+        Emit(OpCodes.Conv_I4);
+        _il.Emit(OpCodes.Ldelema, typeof(Value));
         Store(_place);
     }
 
@@ -250,14 +242,13 @@ internal sealed unsafe partial class BodyCompiler
     private void LoadCache(Op* op)
     {
         Load(Argument.Machine, Field<ValueMachine>(nameof(ValueMachine.Caches)));
-        Element(FirstOfPages, op->E >> InlineCache.PageBits);
-        Element(FirstOfCaches, op->E & ((1 << InlineCache.PageBits) - 1));
+        Element(op->E >> InlineCache.PageBits);
+        Element(op->E & ((1 << InlineCache.PageBits) - 1));
 
-        void Element(MethodInfo first, int index)
+        void Element(int index)
         {
-            _il.Emit(OpCodes.Call, first);
-            AddOffset(index * sizeof(nint));
-            Emit(OpCodes.Ldind_Ref);
+            Load(index);
+            Emit(OpCodes.Ldelem_Ref);
         }
     }
 

@@ -51,7 +51,6 @@ internal sealed unsafe partial class BodyCompiler
         Begin(0);
         Mark(elsewhere);
         Load(Argument.Machine);
-        Pointer(0);
         Load(Argument.Callee);
         CallMachine(nameof(ValueMachine.LoadGenerator));
         Store(_at);
@@ -70,6 +69,9 @@ internal sealed unsafe partial class BodyCompiler
     private void LocateSavedRegisters()
     {
         Load(Argument.Callee, Field<GeneratorObject>(nameof(GeneratorObject.Registers)));
+        // The bounds check of the last register covers all.
+        Emit(OpCodes.Dup);
+        Locate(() => Load(_body.Registers - 1));
         Locate(() => Load(0));
     }
 

@@ -105,6 +105,7 @@ internal sealed unsafe partial class BodyCompiler
         Mark(adopt);
         Load(Argument.Machine);
         Pointer(0);
+        Load(_body.Registers);
         CallMachine(nameof(ValueMachine.Adopt));
         Store(_place);
         Load(Argument.Machine, Field<ValueMachine>(nameof(ValueMachine.Depth)));

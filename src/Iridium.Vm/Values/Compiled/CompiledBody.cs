@@ -80,9 +80,10 @@ internal sealed unsafe class CompiledBody
         machine.LowestCompiled = machine.StackLimit == 0 ? depth : Math.Min(depth, machine.LowestCompiled);
         if (machine.StackLimit != 0) return TryRun(machine);
         machine.StackLimit = (nuint)(&depth) - MaxStackBytes;
+        bool hasRun;
         try
         {
-            return TryRun(machine);
+            hasRun = TryRun(machine);
         }
         // A filter runs before the stack is unwound, while the locals still exist.
         catch when (machine.SpillAll())
@@ -93,6 +94,8 @@ internal sealed unsafe class CompiledBody
         {
             machine.StackLimit = 0;
         }
+        machine.CheckSpilled();
+        return hasRun;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -129,13 +132,13 @@ internal sealed unsafe class CompiledBody
     [MethodImpl(MethodImplOptions.NoInlining)]
     internal int Continue(ValueMachine machine, Value* locals, int depth)
     {
-        while (machine.Depth >= depth && machine.FrameOf(depth).Locals == locals)
+        while (machine.Depth >= depth && machine.Frames[depth].Locals == locals)
         {
             if (machine.Settle() <= (long)machine.Next || machine.Stopped != Stop.OutOfFuel) return Exit(machine, depth);
             if (machine.HasPending) machine.RunPending();
             else if (machine.Depth == depth)
             {
-                machine.FrameOf(depth).FirstMoved = 0;
+                machine.Frames[depth].FirstMoved = 0;
                 machine.IsInFastPath = true;
                 return (int)(machine.Next - _start);
             }

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 
 namespace Iridium.Vm.Values;
 
@@ -19,6 +20,10 @@ internal static unsafe class Locals
 
     /// <summary>Returns the smallest structure that holds a function's registers, and the number of values in it.</summary>
     public static (int Count, Type Type) For(FunctionBody body) => Array.Find(Sizes, size => size.Count >= body.Registers + Spare);
+
+    /// <summary>Returns consecutive locals.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static Span<Value> Range(Value* first, int count) => MemoryMarshal.CreateSpan(ref *first, count);
 
     /// <summary>Stores a value without a write barrier. The target must not be on the heap.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

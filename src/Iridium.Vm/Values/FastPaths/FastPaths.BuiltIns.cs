@@ -56,7 +56,7 @@ internal static unsafe partial class FastPaths
     public static bool TryAppend(ValueMachine machine, ListObject list, ref Value item)
     {
         if (list.Length == list.Array.Length && !list.TryGrowFreely(machine.Meter)) return false;
-        Initialize(ref Item(list.Array, list.Length++), item);
+        Initialize(ref list.Array[list.Length++], item);
         return true;
     }
 
@@ -101,7 +101,7 @@ internal static unsafe partial class FastPaths
     private static Value ListPop(ValueMachine _, ref Value self, int __)
     {
         if (self.Ref is not ListObject { Length: > 0 } list) return default;
-        ref Value last = ref Item(list.Array, --list.Length);
+        ref Value last = ref list.Array[--list.Length];
         Value result = last;
         last = default;
         return result;

@@ -20,42 +20,42 @@ internal static unsafe partial class FastPaths
 
     /// <summary>Moves the arguments of a valid call into the parameters' registers, if that is free. Any other call is left unchanged.</summary>
     [MethodImpl(Inlined)]
-    public static bool TryBind(ref Value first, FunctionObject function, int count, TupleObject names)
+    public static bool TryBind(Span<Value> stack, FunctionObject function, int count, TupleObject names)
     {
         FunctionBody body = function.Body;
-        return count == body.FirstCell && count == body.Positional && names.Count == 0 || body.BindsFreely && BindNames(ref first, function, count, names.Items);
+        return count == body.FirstCell && count == body.Positional && names.Count == 0 || body.BindsFreely && BindNames(stack, function, count, names.Items);
     }
 
     /// <summary>Sets the registers that follow the parameters: the captured cells, and variables that are not bound yet.</summary>
     [MethodImpl(Inlined)]
     [Bounded("A frame has at most 255 registers.")]
-    public static void FillFrame(ref Value first, FunctionObject function)
+    public static void FillFrame(Span<Value> registers, FunctionObject function)
     {
         FunctionBody body = function.Body;
         int register = body.FirstCell;
-        foreach (CellObject cell in function.Cells) Put(ref Unsafe.Add(ref first, register++), cell);
-        while (register < body.Variables) Unsafe.Add(ref first, register++) = default;
+        foreach (CellObject cell in function.Cells) Put(ref registers[register++], cell);
+        while (register < body.Variables) registers[register++] = default;
     }
 
     /// <remarks>
     /// Arguments are reordered in the margin after the parameters, so a call that does not match is left unchanged.
     /// </remarks>
     [Bounded("The signature is short, or it would have KeywordFuel.")]
-    private static bool BindNames(ref Value first, FunctionObject function, int count, ReadOnlySpan<Value> names)
+    private static bool BindNames(Span<Value> stack, FunctionObject function, int count, ReadOnlySpan<Value> names)
     {
         (int parameters, int positional) = (function.Body.FirstCell, count - names.Length);
         if (positional > function.Body.Positional || count > parameters) return false;
         // Without keywords, nothing is overwritten.
-        ref Value sorted = ref Unsafe.Add(ref first, names.IsEmpty ? 0 : parameters);
-        if (!TryFindParameters(ref sorted, function, positional, ref Unsafe.Add(ref first, positional), names)) return false;
-        for (int place = positional; place < parameters && !names.IsEmpty; place++) Copy(ref Unsafe.Add(ref first, place), ref Unsafe.Add(ref sorted, place));
+        Span<Value> sorted = names.IsEmpty ? stack : stack[parameters..];
+        if (!TryFindParameters(sorted, function, positional, stack[positional..], names)) return false;
+        for (int place = positional; place < parameters && !names.IsEmpty; place++) Copy(ref stack[place], ref sorted[place]);
         return true;
     }
 
     /// <summary>Sets the parameters that follow the positional arguments, from the keyword arguments and the defaults.</summary>
     /// <returns>False if one is missing, or a keyword is left over.</returns>
     [Bounded("The signature is short, or it would have KeywordFuel, and there are no more names than parameters.")]
-    public static bool TryFindParameters(ref Value parameters, FunctionObject function, int positional, ref Value named, ReadOnlySpan<Value> names)
+    public static bool TryFindParameters(Span<Value> parameters, FunctionObject function, int positional, ReadOnlySpan<Value> named, ReadOnlySpan<Value> names)
     {
         FunctionCode code = function.Code;
         ReadOnlySpan<Value> defaults = function.Defaults.Items;
@@ -65,11 +65,11 @@ internal static unsafe partial class FastPaths
             int name = place < code.PositionalOnly ? -1 : names.Length - 1;
             while (name >= 0 && names[name].String != code.Parameters[place]) name--;
             if (name >= 0) found++;
-            Value value = name >= 0 ? Unsafe.Add(ref named, name)
+            Value value = name >= 0 ? named[name]
                 : place >= code.Positional ? function.KeywordDefaults?.Get(code.Parameters[place]) ?? default
                 : code.Positional - place <= defaults.Length ? defaults[^(code.Positional - place)] : default;
             if (!value.IsBound) return false;
-            Put(ref Unsafe.Add(ref parameters, place), value);
+            Put(ref parameters[place], value);
         }
         return found == names.Length;
     }

@@ -17,7 +17,7 @@ internal static unsafe partial class FastPaths
     {
         if (target is not InstanceObject instance || caches.For(instance.Shape) is not { } found || (uint)found.Slot >= (uint)instance.Slots.Length) return false;
         if (found.After != instance.Shape) instance.Shape = found.After!;
-        ref Value slot = ref Item(instance.Slots, found.Slot);
+        ref Value slot = ref instance.Slots[found.Slot];
         if (slot.Ref == value.Ref) Put(ref slot, value);
         else Initialize(ref slot, value);
         return true;
@@ -33,10 +33,7 @@ internal static unsafe partial class FastPaths
     public static Shape? ShapeOf(ValueMachine machine, Value value) => value.Ref is string ? machine.StringShape : value.Object?.Shape;
 
     [MethodImpl(Inlined)]
-    public static InlineCache CacheOf(ValueMachine machine, int number) =>
-        Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(
-            Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(machine.Caches), number >> InlineCache.PageBits)),
-            number & ((1 << InlineCache.PageBits) - 1));
+    public static InlineCache CacheOf(ValueMachine machine, int number) => machine.Caches[number >> InlineCache.PageBits][number & ((1 << InlineCache.PageBits) - 1)];
 
     /// <summary>GETITEM.</summary>
     [MethodImpl(Inlined)]
@@ -48,7 +45,7 @@ internal static unsafe partial class FastPaths
     {
         if (source is not ListObject list) return ItemAt(machine, source, index);
         if (index < 0) index += list.Length;
-        return list.Shape == machine.ListShape && (ulong)index < (ulong)list.Length ? Item(list.Array, (int)index) : default;
+        return list.Shape == machine.ListShape && (ulong)index < (ulong)list.Length ? list.Array[(int)index] : default;
     }
 
     /// <summary>GETITEM of a tuple or string.</summary>
@@ -84,7 +81,7 @@ internal static unsafe partial class FastPaths
         if (target is not ListObject list) return SetInDict(machine, target, ref key, ref item);
         long index = key.Bits < 0 ? key.Bits + list.Length : key.Bits;
         if (!key.IsInteger || list.Shape != machine.ListShape || (ulong)index >= (ulong)list.Length) return false;
-        Copy(ref Item(list.Array, (int)index), ref item);
+        Copy(ref list.Array[(int)index], ref item);
         return true;
     }
 
@@ -199,7 +196,8 @@ internal static unsafe partial class FastPaths
     {
         if (source is TupleObject tuple && tuple.Count == count && (tuple.Shape == machine.TupleShape || !tuple.Class.Has(ClassTraits.Iteration)))
             return ref MemoryMarshal.GetReference(tuple.Items);
-        return ref source is ListObject list && list.Length == count && list.Shape == machine.ListShape ? ref Item(list.Array, 0) : ref Unsafe.NullRef<Value>();
+        return ref source is ListObject list && list.Length == count && list.Shape == machine.ListShape
+            ? ref MemoryMarshal.GetReference(list.Items) : ref Unsafe.NullRef<Value>();
     }
 
     public static bool Unpack(ValueMachine machine, ref Value first, object? source, int count)

@@ -85,7 +85,7 @@ internal static unsafe partial class FastPaths
 
     private static bool AddToTotal(ref Value result, ref Value total, Value item)
     {
-        if (!Unsafe.As<RunningTotal>(total.Ref!).TryAddInline(item)) return false;
+        if (!((RunningTotal)total.Ref!).TryAddInline(item)) return false;
         Copy(ref result, ref total);
         return true;
     }

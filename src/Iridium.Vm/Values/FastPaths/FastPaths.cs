@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Runtime.InteropServices;
 
 namespace Iridium.Vm.Values;
 
@@ -12,12 +11,9 @@ internal static unsafe partial class FastPaths
     private const MethodImplOptions Inlined = MethodImplOptions.AggressiveInlining;
 
     /// <summary>Returns a register by its byte offset from the first one, as in <see cref="Op"/>.</summary>
+    /// <remarks>It checks no bounds. The verifier has checked the operands, and <see cref="ValueMachine.WindowFor"/> the registers.</remarks>
     [MethodImpl(Inlined)]
     public static ref Value At(ref Value r, int register) => ref Unsafe.AddByteOffset(ref r, (nint)register);
-
-    /// <summary>Returns an element whose index is known to be in range.</summary>
-    [MethodImpl(Inlined)]
-    public static ref Value Item(Value[] items, int index) => ref Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(items), index);
 
     /// <summary>Copies between spans that do not overlap. For a few values, a loop is faster than the runtime's bulk copy.</summary>
     [ChargedByCaller("The number of values.")]
@@ -49,6 +45,13 @@ internal static unsafe partial class FastPaths
     public static void CopyRange(ref Value to, ref Value from, int count)
     {
         for (nint index = 0; index < count; index++) Copy(ref Unsafe.Add(ref to, index), ref Unsafe.Add(ref from, index));
+    }
+
+    /// <inheritdoc cref="CopyRange(ref Value, ref Value, int)"/>
+    [MethodImpl(Inlined)]
+    public static void CopyRange(Span<Value> to, Span<Value> from)
+    {
+        if (!from.IsEmpty) CopyRange(ref to[..from.Length][0], ref from[0], from.Length);
     }
 
     /// <inheritdoc cref="Copy"/>

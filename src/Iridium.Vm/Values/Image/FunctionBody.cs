@@ -34,6 +34,12 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
 
     public Op* Start;
 
+    /// <summary>The number of instructions.</summary>
+    public readonly int Length = code.Length;
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public bool Contains(Op* op) => (nuint)op - (nuint)Start < (nuint)Length * Op.Bytes;
+
     /// <summary>The number of instructions with which a class body binds a name. It is known once the code is decoded.</summary>
     public int NameAssignments { get; private set; }
 

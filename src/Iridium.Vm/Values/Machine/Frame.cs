@@ -45,8 +45,5 @@ internal unsafe struct Frame
     /// <summary>Whether the registers are on the machine's stack. Otherwise the frame's part of it only receives the arguments of calls.</summary>
     public readonly bool UsesStack => Locals is null && InPlace is null;
 
-    /// <summary>The first register of a frame that does not use the machine's stack.</summary>
-    public readonly ref Value OffStack => ref Locals is not null ? ref *Locals : ref FastPaths.Item(InPlace!, 0);
-
     public readonly bool IsOffStack(int register) => !UsesStack && (FirstMoved == 0 || register < FirstMoved);
 }

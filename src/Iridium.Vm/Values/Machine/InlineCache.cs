@@ -96,7 +96,7 @@ internal sealed class InlineCache
     public void Clear() => (SlotShape, MethodShape, After, Member, Owner, OwnName, Slot, Place) = (null, null, null, default, null, null, 0, MemberPlace.Unknown);
 
     /// <summary>The Python function behind a property, or null.</summary>
-    public FunctionObject? Getter => Place == MemberPlace.Property ? Unsafe.As<PropertyObject>(Member.Ref!).Getter.Ref as FunctionObject : null;
+    public FunctionObject? Getter => Place == MemberPlace.Property ? ((PropertyObject)Member.Ref!).Getter.Ref as FunctionObject : null;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     [Bounded("A chain has at most MaxShapes caches.")]
@@ -115,7 +115,7 @@ internal sealed class InlineCache
         switch (Place)
         {
             case MemberPlace.Slot:
-                return Unsafe.As<InstanceObject>(target).Slots[Slot];
+                return ((InstanceObject)target).Slots[Slot];
             case MemberPlace.ClassEntry:
                 return Owner!.Attributes!.ItemAt(Slot);
             case MemberPlace.Constant:

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
@@ -14,18 +13,16 @@ public sealed unsafe partial class ValueMachine
 
     internal static long StringBytes(long length) => 32 + 2 * length;
 
-    private ReadOnlySpan<Value> Registers(Op* op, int count) => MemoryMarshal.CreateReadOnlySpan(ref Register(op->B), count);
-
     private bool MakeList(Op* op)
     {
-        Register(op->A) = op->E == 0 ? new ListObject(Meter, Registers(op, op->D)) : new ListObject(Meter, ListObject.CapacityFor(Register(op[op->E].B)));
+        Register(op->A) = op->E == 0 ? new ListObject(Meter, Registers(op->B, op->D)) : new ListObject(Meter, ListObject.CapacityFor(Register(op[op->E].B)));
         return true;
     }
 
     private bool MakeTuple(Op* op)
     {
         Meter.Take(TupleObject.BytesFor(op->D));
-        Register(op->A) = op->D == 0 ? TupleObject.Empty : new TupleObject(Registers(op, op->D));
+        Register(op->A) = op->D == 0 ? TupleObject.Empty : new TupleObject(Registers(op->B, op->D));
         return true;
     }
 
@@ -34,10 +31,10 @@ public sealed unsafe partial class ValueMachine
     {
         var set = new SetObject(Meter);
         set.Reserve(Meter, op->D);
-        foreach (Value item in Registers(op, op->D))
+        foreach (Value item in Registers(op->B, op->D))
         {
             if (!set.TryAdd(Meter, item))
-                return Invoke(ReturnKind.Store, PreludeFunction("make_set"), Registers(op, op->D).ToArray());
+                return Invoke(ReturnKind.Store, PreludeFunction("make_set"), Registers(op->B, op->D).ToArray());
         }
         Register(op->A) = set;
         return true;
@@ -48,7 +45,7 @@ public sealed unsafe partial class ValueMachine
     {
         var dict = new DictObject(Meter);
         dict.Reserve(Meter, op->D);
-        ReadOnlySpan<Value> pairs = Registers(op, 2 * op->D);
+        ReadOnlySpan<Value> pairs = Registers(op->B, 2 * op->D);
         if (pairs.IsEmpty || FastPaths.CacheOf(this, op->E).Layout?.TryFill(dict, pairs) == true) return Finish(ReturnKind.Store, dict);
         for (int index = 0; index < pairs.Length; index += 2)
         {
@@ -118,7 +115,7 @@ public sealed unsafe partial class ValueMachine
     [Prepaid("It charges for the result.")]
     private bool JoinParts(Op* op)
     {
-        ReadOnlySpan<Value> parts = Registers(op, op->D);
+        ReadOnlySpan<Value> parts = Registers(op->B, op->D);
         long length = LengthOfParts(parts);
         if (length < 0) return Throw(ErrorKind.SystemError, "JOIN of a value that is not a string");
         if (length > MaxStringLength || !Meter.TryTake(StringBytes(length))) return ThrowMemory();

@@ -18,12 +18,12 @@ public sealed unsafe partial class ValueMachine
     /// <summary>CALLV: the callee is in register a, with its arguments above it.</summary>
     internal bool CallRegisters(Op* op)
     {
-        ref Value callee = ref Register(op->A);
-        if (callee.Ref is ClassObject { IsBuiltIn: false } type && TryCreateRecord(op, type, ref callee) is { } isDone) return isDone;
-        if (FrameOf(Depth).UsesStack) return CallOnStack(op, callee);
-        MoveArguments(ref FrameOf(Depth), op);
+        Value callee = Register(op->A);
+        if (callee.Ref is ClassObject { IsBuiltIn: false } type && TryCreateRecord(op, type) is { } isDone) return isDone;
+        if (Frames[Depth].UsesStack) return CallOnStack(op, callee);
+        MoveArguments(ref Frames[Depth], op);
         if (!CallOnStack(op, callee)) return false;
-        FrameOf(Depth).FirstMoved = 0;
+        Frames[Depth].FirstMoved = 0;
         return true;
     }
 
@@ -50,14 +50,14 @@ public sealed unsafe partial class ValueMachine
     /// <summary>CALLX: positional arguments are in a list or tuple, and keyword arguments in a dict. Neither is kept or changed.</summary>
     private bool CallSpread(Op* op)
     {
-        ref Value callee = ref Register(op->A);
-        ReadOnlySpan<Value> positional = Unsafe.Add(ref callee, 1).Ref switch
+        ReadOnlySpan<Value> operands = Registers(op->A, 3);
+        ReadOnlySpan<Value> positional = operands[1].Ref switch
         {
             ListObject list => list.Items,
             TupleObject tuple => tuple.Items,
             _ => default,
         };
-        return Invoke(ReturnKind.Store, callee, positional, Unsafe.Add(ref callee, 2).Ref as DictObject);
+        return Invoke(ReturnKind.Store, operands[0], positional, operands[2].Ref as DictObject);
     }
 
     /// <summary>Calls with arguments that are not on the stack yet.</summary>
@@ -159,14 +159,13 @@ public sealed unsafe partial class ValueMachine
         FunctionBody body = function.Body;
         body.Prepare();
         EnsureStack(window + Math.Max(body.Registers, count));
-        ref Value first = ref Stack[window];
-        if (!FastPaths.TryBind(ref first, function, count, names))
+        if (!FastPaths.TryBind(Stack.AsSpan(window), function, count, names))
         {
             if (ShortcutOf(function) is { } shortcut && TryShortcut(shortcut, kind, window, count, names) is { } isDone) return isDone;
             if (!Bind(function, window, count, names)) return false;
         }
         if (body.CellsFuel != 0) Meter.Work(body.CellsFuel);
-        FastPaths.FillFrame(ref first, function);
+        FastPaths.FillFrame(Stack.AsSpan(window), function);
         return body.MakesGenerator ? MakeGenerator(kind, body, window) : Push(kind, window, body.Registers) && Begin(body);
     }
 
@@ -298,7 +297,7 @@ public sealed unsafe partial class ValueMachine
     {
         if (!done) return false;
         if (Depth == 0) ThrowFrameChanged();
-        FrameOf(Depth).FirstMoved = 0;
+        Frames[Depth].FirstMoved = 0;
         Next++;
         return false;
     }

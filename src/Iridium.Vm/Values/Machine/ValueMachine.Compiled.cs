@@ -60,7 +60,7 @@ public sealed unsafe partial class ValueMachine
     [MethodImpl(MethodImplOptions.NoInlining)]
     internal bool PerformNative(Op* op, Value* callee, Value* first, int count, int room)
     {
-        var native = Unsafe.As<NativeFunction>(callee->Ref!);
+        var native = (NativeFunction)callee->Ref!;
         if (native.FastPath != FastPath.None && FastPaths.CallBuiltIn(this, native.FastPath, ref *first, count) is { IsBound: true } result)
         {
             Locals.Store(callee, result);
@@ -80,7 +80,7 @@ public sealed unsafe partial class ValueMachine
             return PerformCall(op);
         BeginInstruction(op);
         Meter.Take(TupleObject.BytesFor(count - named));
-        Locals.Store(first + named, new TupleObject(MemoryMarshal.CreateReadOnlySpan(ref first[named], count - named)));
+        Locals.Store(first + named, new TupleObject(Locals.Range(first + named, count - named)));
         return CompleteInLocals(op, native, callee, first, named + 1);
     }
 
@@ -88,12 +88,12 @@ public sealed unsafe partial class ValueMachine
     [MethodImpl(MethodImplOptions.NoInlining)]
     internal bool PerformClass(Op* op, Value* callee, Value* first, int count, int room)
     {
-        var type = Unsafe.As<ClassObject>(callee->Ref!);
+        var type = (ClassObject)callee->Ref!;
         if (MakerOf(type, count) is not { } maker) return PerformCall(op);
         if (maker.FastPath != FastPath.None)
         {
             BeginInstruction(op);
-            if (CreateInline(maker.FastPath, type, MemoryMarshal.CreateReadOnlySpan(ref *first, count)) is { IsBound: true } made)
+            if (CreateInline(maker.FastPath, type, Locals.Range(first, count)) is { IsBound: true } made)
             {
                 Locals.Store(callee, made);
                 return SettleAfter(op);
@@ -117,7 +117,7 @@ public sealed unsafe partial class ValueMachine
     {
         for (; count < native.ParameterCount; count++) Locals.Store(first + count, native.Parameters.Defaults[count]);
         _argumentsEnd = first + count;
-        Value value = RunBound(native, ref *first, count);
+        Value value = RunBound(native, Locals.Range(first, count));
         if (!value.IsBound) return CompleteWithOutcome(ReturnKind.Store) && SettleAfter(op);
         Locals.Store(result, value);
         return SettleAfter(op);
@@ -128,7 +128,7 @@ public sealed unsafe partial class ValueMachine
     [Bounded("A frame has at most 255 registers, and NewGenerator charges for them.")]
     internal bool PerformGeneratorCall(Op* op, Value* callee, Value* first, int count)
     {
-        var function = Unsafe.As<FunctionObject>(callee->Ref!);
+        var function = (FunctionObject)callee->Ref!;
         FunctionBody body = function.Body;
         if (!body.MakesGenerator || count != body.FirstCell || count != body.Positional || body.CellsFuel != 0) return PerformCall(op);
         body.Prepare();
@@ -165,7 +165,7 @@ public sealed unsafe partial class ValueMachine
     internal int PushDirect(Value* locals, int entry, int registers, Op* call)
     {
         int depth = Depth + 1, window = Base + DirectCall.DistanceOf(entry);
-        ref Frame frame = ref FrameOf(depth);
+        ref Frame frame = ref Frames[depth];
         frame.Call = call;
         frame.CallerBase = Base;
         frame.Top = window + registers;
@@ -181,7 +181,7 @@ public sealed unsafe partial class ValueMachine
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal bool TryPopDirect(int depth, Op* op, object? result)
     {
-        ref Frame frame = ref FrameOf(depth);
+        ref Frame frame = ref Frames[depth];
         if (frame.IsSpecial || result is null || frame.Kind != ReturnKind.Store && !IsUsual(frame.Kind, result)) return false;
         PopDirect(ref frame, op);
         return true;
@@ -232,20 +232,21 @@ public sealed unsafe partial class ValueMachine
         ReadOnlySpan<Value> names = call->Plain == Opcode.Callv && call->D >= 0 ? ((TupleObject)Constants[call->D].Ref!).Items : default;
         var function = callee as FunctionObject;
         (int count, int self) = (DirectCall.CountOf(entry), function is null ? 1 : 0);
-        function ??= callee is BoundMethod method ? Unsafe.As<FunctionObject>(method.Function.Ref!) : Unsafe.As<ClassObject>(callee).Initializer!;
+        function ??= callee is BoundMethod method ? (FunctionObject)method.Function.Ref! : ((ClassObject)callee).Initializer!;
         int positional = count - names.Length;
         FunctionBody body = function.Body;
         // Invoke counts the receiver, and the step from a bound method to its function, as arguments.
         if (self > 0 && count + (callee is BoundMethod ? 2 : 0) >= FreeArguments) return null;
         if (function.Code.TakesRest)
         {
-            if (!names.IsEmpty || callee is ClassObject || !TryCollectRest(locals, function, self, MemoryMarshal.CreateReadOnlySpan(ref *arguments, count))) return null;
+            if (!names.IsEmpty || callee is ClassObject || !TryCollectRest(locals, function, self, Locals.Range(arguments, count))) return null;
         }
         else
         {
             if (self + positional > body.Positional || self + count > body.FirstCell) return null;
             Locals.Load(locals + self, ref *arguments, positional);
-            if (self + positional < body.FirstCell && !FastPaths.TryFindParameters(ref *locals, function, self + positional, ref arguments[positional], names))
+            if (self + positional < body.FirstCell && !FastPaths.TryFindParameters(
+                Locals.Range(locals, body.Registers), function, self + positional, Locals.Range(arguments + positional, names.Length), names))
                 return null;
         }
         if (callee is BoundMethod bound) Locals.Store(locals, bound.Self);
@@ -254,7 +255,7 @@ public sealed unsafe partial class ValueMachine
             if (!Meter.TryTakeFreely(InstanceObject.BytesFor(type))) return null;
             Value instance = new InstanceObject(type);
             Locals.Store(locals, instance);
-            Locals.Store(FrameOf(Depth).Locals + call->A / Op.Bytes, instance);
+            SetRegister(call->A, instance);
         }
         return function;
     }
@@ -281,7 +282,7 @@ public sealed unsafe partial class ValueMachine
     {
         if (generator.IsRunning | generator.IsCompleted || generator.Handled is not null || !HasRoomForCall(locals, entry, registers)) return 0;
         int depth = PushDirect(locals, entry, registers, call);
-        ref Frame frame = ref FrameOf(depth);
+        ref Frame frame = ref Frames[depth];
         frame.IsSpecial = generator.IsRunning = true;
         frame.Generator = generator;
         return depth;
@@ -290,10 +291,10 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Loads the registers of a generator that has been pushed, if its code has no resumption for its instruction.</summary>
     /// <returns>The instruction to continue at.</returns>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    internal int LoadGenerator(Value* locals, GeneratorObject generator)
+    internal int LoadGenerator(GeneratorObject generator)
     {
-        Locals.Load(locals, ref generator.Registers[0], generator.Registers.Length);
-        Next = ResumptionOf(generator, ref *locals);
+        FastPaths.CopyRange(Window, generator.Registers);
+        Next = ResumptionOf(generator, Window);
         Budget += (long)Next;
         return (int)(Next - generator.Body.Start);
     }
@@ -302,7 +303,7 @@ public sealed unsafe partial class ValueMachine
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal void PopGenerator(int depth, GeneratorObject generator, Op* op, int instruction)
     {
-        ref Frame frame = ref FrameOf(depth);
+        ref Frame frame = ref Frames[depth];
         generator.Instruction = instruction;
         frame.IsSpecial = generator.IsRunning = false;
         frame.Generator = null;
@@ -313,17 +314,18 @@ public sealed unsafe partial class ValueMachine
     [MethodImpl(MethodImplOptions.NoInlining)]
     internal bool TryEndGenerator(int depth, Op* op, Value result)
     {
-        ref Frame frame = ref FrameOf(depth);
+        ref Frame frame = ref Frames[depth];
         if (frame.Kind == ReturnKind.Store || frame.Handled is not null) return false;
-        if (frame.Kind == ReturnKind.Delegate) Locals.Store(FrameOf(depth - 1).Locals + frame.Call->A / Op.Bytes, result);
+        bool isDelegated = frame.Kind == ReturnKind.Delegate;
         frame.Generator!.End();
         (frame.IsSpecial, frame.Generator) = (false, null);
         PopDirect(ref frame, op);
+        if (isDelegated) SetRegister(frame.Call->A, result);
         return true;
     }
 
     /// <summary>Whether the current frame is in an <c>except</c> or <c>finally</c> block.</summary>
-    internal bool IsHandling() => FrameOf(Depth).Handled is not null;
+    internal bool IsHandling() => Frames[Depth].Handled is not null;
 
     /// <summary>YIELD to a resumer that waits in <see cref="CompiledBody.Continue"/> or in the interpreter.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]

@@ -56,7 +56,7 @@ public sealed unsafe partial class ValueMachine
             case Opcode.Getname or Opcode.Setname or Opcode.Delname:
                 return UseNamespace(op);
             case >= Opcode.Addv and <= Opcode.Addiv:
-                return Binary(op, ref Window);
+                return Binary(op, ref Registers(0, Math.Max(op->A, Math.Max(op->B, op->C)) / Op.Bytes + 1)[0]);
             case Opcode.Neg or Opcode.Pos or Opcode.Invert:
                 return Unary(op);
             case Opcode.Notv:
@@ -125,7 +125,7 @@ public sealed unsafe partial class ValueMachine
         {
             case Opcode.Slice:
                 Meter.Take(IteratorBytes);
-                ReadOnlySpan<Value> parts = Registers(op, 3);
+                ReadOnlySpan<Value> parts = Registers(op->B, 3);
                 Register(op->A) = new SliceObject(parts[0], parts[1], parts[2]);
                 return true;
             case Opcode.Append when Register(op->A).Ref is ListObject list:
@@ -144,7 +144,7 @@ public sealed unsafe partial class ValueMachine
                 Meter.Take(TupleObject.BytesFor(list.Count));
                 Register(op->A) = new TupleObject(list.Items);
                 return true;
-            case Opcode.Unpack when FastPaths.Unpack(this, ref Register(op->A), Register(op->B).Ref, op->D):
+            case Opcode.Unpack when op->D > 0 && FastPaths.Unpack(this, ref Registers(op->A, op->D)[0], Register(op->B).Ref, op->D):
                 return true;
             case Opcode.Unpack or Opcode.Unpackx:
                 return Unpack(op, Register(op->B));

@@ -63,7 +63,7 @@ public sealed unsafe partial class ValueMachine
         if (generator.IsRunning || generator.IsCompleted || !generator.HasStarted && !sent.IsNone)
             return RejectResume(kind, generator);
         if (!Reopen(kind, generator)) return false;
-        Op* op = generator.Body.Start + generator.Instruction;
+        Op* op = generator.Position;
         if (!generator.HasStarted)
         {
             generator.HasStarted = true;
@@ -102,7 +102,7 @@ public sealed unsafe partial class ValueMachine
                 return IsExpected(kind, exception, out bool done) ? done : Throw(exception);
             }
             if (!Reopen(kind, generator)) return false;
-            GoTo(generator.Body.Start + generator.Instruction);
+            GoTo(generator.Position);
             // The context is the exception that the generator is handling, not the thrower's.
             if (Next->Plain != Opcode.Delegate)
                 return generator.Handled is null && kind != ReturnKind.Delegate ? Unwind(exception) : Throw(exception);
@@ -141,7 +141,7 @@ public sealed unsafe partial class ValueMachine
         frame.Generator = generator;
         frame.IsSpecial = generator.IsRunning = true;
         // The registers of the last yield are the state that an exception rewinds to.
-        if (generator.Body.MayRewind) CopyKept(generator, ref Stack[Base], ref FastPaths.Item(generator.Registers, 0));
+        if (generator.Body.MayRewind) CopyKept(generator, Stack.AsSpan(Base), generator.Registers);
         else frame.InPlace = generator.Registers;
     }
 
@@ -175,8 +175,8 @@ public sealed unsafe partial class ValueMachine
         FunctionBody body = generator.Body;
         int depth = Depth + 1;
         if (depth >= PlainFrames || body.ResumeFuel != 0) return false;
-        ref Frame frame = ref FrameOf(depth);
-        int window = Unsafe.Subtract(ref frame, 1).Top;
+        ref Frame frame = ref Frames[depth];
+        int window = Frames[Depth].Top;
         int top = window + body.Registers;
         if (top + Margin > Stack.Length) return false;
         frame.Call = op;
@@ -185,19 +185,19 @@ public sealed unsafe partial class ValueMachine
         frame.Kind = kind;
         (Base, Depth) = (window, depth);
         Attach(ref frame, generator);
-        Next = ResumptionOf(generator, ref InterpretedWindow(ref frame, window));
+        Next = ResumptionOf(generator, RegistersOf(ref frame, window));
         Budget = budget + ((byte*)Next - (byte*)op) - Op.Bytes;
         return true;
     }
 
     /// <summary>Sends None to a generator whose registers are in a frame, and returns the instruction at which it continues.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static Op* ResumptionOf(GeneratorObject generator, ref Value r)
+    private static Op* ResumptionOf(GeneratorObject generator, Span<Value> registers)
     {
-        Op* at = generator.Body.Start + generator.Instruction;
+        Op* at = generator.Position;
         bool isSuspended = generator.HasStarted && at->Plain is Opcode.Yield or Opcode.Delegate;
         generator.HasStarted = true;
-        if (isSuspended) FastPaths.At(ref r, at->A) = Value.None;
+        if (isSuspended) registers[at->A / Op.Bytes] = Value.None;
         // DELEGATE is executed again for each item.
         return isSuspended && at->Plain == Opcode.Yield ? at + 1 : at;
     }
@@ -210,7 +210,7 @@ public sealed unsafe partial class ValueMachine
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal int TryYieldInPlace(ref Value r, Op* op, long budget)
     {
-        ref Frame frame = ref FrameOf(Depth);
+        ref Frame frame = ref Frames[Depth];
         return frame.Kind == ReturnKind.Next && (LoopBody)frame.Call->C != LoopBody.Other ? YieldInPlace(ref frame, ref r, op, budget) : 0;
     }
 
@@ -220,17 +220,17 @@ public sealed unsafe partial class ValueMachine
         Op* loop = frame.Call;
         if (budget - loop->E <= (long)(op + 1) || frame.Handled is not null || frame.Generator is not { Body.MayYieldInPlace: true, Handled: null } generator)
             return 0;
-        Value* locals = Unsafe.Subtract(ref frame, 1).Locals;
-        ref Value caller = ref locals is null ? ref InterpretedWindow(ref Unsafe.Subtract(ref frame, 1), frame.CallerBase) : ref *locals;
-        if (FastPaths.At(ref caller, loop->B).Ref != generator) return 0;
-        ref Value item = ref FastPaths.At(ref caller, loop->A);
+        Value* locals = Frames[Depth - 1].Locals;
+        Span<Value> caller = RegistersOf(ref Frames[Depth - 1], frame.CallerBase);
+        if (caller[loop->B / Op.Bytes].Ref != generator) return 0;
+        ref Value item = ref caller[loop->A / Op.Bytes];
         // If the body declines, the regular YIELD stores the same item.
         if (locals is null) FastPaths.Copy(ref item, ref FastPaths.At(ref r, op->B));
         else Locals.Store(locals + loop->A / Op.Bytes, FastPaths.At(ref r, op->B));
         bool isDone = (LoopBody)loop->C switch
         {
-            LoopBody.Append => FastPaths.At(ref caller, loop[1].A).Ref is ListObject list && FastPaths.TryAppend(this, list, ref item),
-            LoopBody.Add => FastPaths.Add(ref FastPaths.At(ref caller, loop[1].A), ref FastPaths.At(ref caller, loop[1].B), ref item),
+            LoopBody.Append => caller[loop[1].A / Op.Bytes].Ref is ListObject list && FastPaths.TryAppend(this, list, ref item),
+            LoopBody.Add => FastPaths.Add(ref caller[loop[1].A / Op.Bytes], ref caller[loop[1].B / Op.Bytes], ref item),
             var test => FastPaths.Truth(ref item) == (test == LoopBody.WhileTrue ? 1 : 0),
         };
         if (!isDone) return 0;
@@ -279,15 +279,15 @@ public sealed unsafe partial class ValueMachine
         if (generator.Handled != frame.Handled) generator.Handled = frame.Handled;
         generator.IsRunning = false;
         // A traversal of the heap replaces the array of a running generator.
-        if (frame.InPlace is null) CopyKept(generator, ref FastPaths.Item(generator.Registers, 0), ref Window);
+        if (frame.InPlace is null) CopyKept(generator, generator.Registers, Window);
         else if (generator.Registers != frame.InPlace) generator.Registers = frame.InPlace;
         return Pop();
     }
 
     /// <summary>Copies the registers that a generator needs at its suspension point.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static void CopyKept(GeneratorObject generator, ref Value to, ref Value from) =>
-        FastPaths.CopyRange(ref to, ref from, generator.Body.KeptAt(generator.Instruction));
+    private static void CopyKept(GeneratorObject generator, Span<Value> to, Span<Value> from) =>
+        FastPaths.CopyRange(to, from[..generator.Body.KeptAt(generator.Instruction)]);
 
     /// <summary>Handles a generator's return: a loop ends, and a call of <c>next</c> raises StopIteration.</summary>
     private bool FinishGenerator(ReturnKind kind, Value result)

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Runtime.InteropServices;
 using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
@@ -74,7 +73,7 @@ public sealed unsafe partial class ValueMachine
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private Value NextOf(NativeIterator native, Value iterator)
     {
-        var call = new NativeCall(this, ref iterator, 1);
+        var call = new NativeCall(this, new Span<Value>(ref iterator));
         using (Meter.Nest(1)) return native.Next(ref call);
     }
 
@@ -183,7 +182,7 @@ public sealed unsafe partial class ValueMachine
     [Bounded("The targets are registers, at most 255, and the list of the other items charges for itself.")]
     private void Distribute(Op* op, Value[] items, int before, int behind)
     {
-        Span<Value> to = MemoryMarshal.CreateSpan(ref Register(op->A), before + behind + (op->Plain == Opcode.Unpack ? 0 : 1));
+        Span<Value> to = Registers(op->A, before + behind + (op->Plain == Opcode.Unpack ? 0 : 1));
         items.AsSpan(0, before).CopyTo(to);
         if (op->Plain == Opcode.Unpack) return;
         to[before] = new ListObject(Meter, items.AsSpan(before, items.Length - before - behind));

@@ -18,30 +18,63 @@ public sealed unsafe partial class ValueMachine
     /// <summary>The end of the arguments of the native function that compiled code has most recently called.</summary>
     private Value* _argumentsEnd;
 
-    /// <summary>The first register of the current frame.</summary>
-    internal ref Value Window => ref Register(0);
+    /// <summary>The registers of the current frame.</summary>
+    internal Span<Value> Window
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => RegistersOf(ref Frames[Depth], Base);
+    }
 
-    /// <param name="depth">It must not exceed <see cref="Depth"/>, or be less than <see cref="PlainFrames"/>.</param>
+    /// <param name="first">Where the frame begins on the machine's stack.</param>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal ref Frame FrameOf(int depth) => ref Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(Frames), (uint)depth);
+    private Span<Value> RegistersOf(ref Frame frame, int first) =>
+        frame.Locals is not null ? Locals.Range(frame.Locals, frame.Top - first) : frame.InPlace is { } own ? own : Stack.AsSpan(first, frame.Top - first);
 
     /// <summary>Returns a register of the current frame by its offset in bytes.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal ref Value Register(ushort distance)
     {
-        ref Frame frame = ref FrameOf(Depth);
-        return ref FastPaths.At(ref frame.Locals is not null ? ref *frame.Locals : ref InterpretedWindow(ref frame, Base), distance);
+        ref Frame frame = ref Frames[Depth];
+        int index = distance / Op.Bytes;
+        if (index >= frame.Top - Base) ThrowFrameChanged();
+        return ref frame.Locals is not null ? ref frame.Locals[index] : ref frame.InPlace is { } own ? ref own[index] : ref Stack[Base + index];
     }
 
-    /// <summary>The first register of a frame that has no locals.</summary>
+    /// <summary>Returns consecutive registers of the current frame.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private Span<Value> Registers(ushort distance, int count) => count == 0 ? [] : Window.Slice(distance / Op.Bytes, count);
+
+    /// <summary>Assigns to a register of the current frame, without a write barrier if it is a local.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private void SetRegister(ushort distance, Value value)
+    {
+        ref Value register = ref Register(distance);
+        if (Frames[Depth].Locals is null) FastPaths.Initialize(ref register, value);
+        else Locals.Store((Value*)Unsafe.AsPointer(ref register), value);
+    }
+
+    /// <summary>
+    /// Returns the first register of a frame that has no locals, for the interpreter's unchecked accesses. Whatever else is wrong with
+    /// the machine's state, all operands of the instruction's function are then inside an array of values.
+    /// </summary>
+    /// <param name="op">The instruction at which the interpreter continues.</param>
     /// <param name="first">Where the frame begins on the machine's stack.</param>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal ref Value InterpretedWindow(ref Frame frame, int first) =>
-        ref frame.InPlace is { } registers ? ref FastPaths.Item(registers, 0) : ref FastPaths.Item(Stack, first);
+    internal ref Value WindowFor(Op* op, ref Frame frame, int first)
+    {
+        if (frame.InPlace is not { } own) return ref StackWindow(first)[0];
+        FunctionBody body = frame.Generator!.Body;
+        if (!body.Contains(op) || own.Length < body.Registers) ThrowFrameChanged();
+        return ref own[0];
+    }
+
+    /// <summary>The part of the machine's stack that the operands of any function can reach.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal Span<Value> StackWindow(int first) => Stack.AsSpan(first, byte.MaxValue + 1);
 
     /// <summary>Returns a register of any active frame by its number.</summary>
     private ref Value RegisterOf(int depth, int register) =>
-        ref Frames[depth].IsOffStack(register) ? ref Unsafe.Add(ref Frames[depth].OffStack, register) : ref Stack[BaseOf(depth) + register];
+        ref Frames[depth].IsOffStack(register) ? ref RegistersOf(ref Frames[depth], BaseOf(depth))[register] : ref Stack[BaseOf(depth) + register];
 
     private int BaseOf(int depth) => depth == Depth ? Base : Frames[depth + 1].CallerBase;
 
@@ -51,10 +84,11 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Gives the current frame to compiled code.</summary>
     /// <returns>The first of the registers, which the code must now copy to its locals.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal ref Value Adopt(Value* locals)
+    internal ref Value Adopt(Value* locals, int registers)
     {
-        ref Frame frame = ref FrameOf(Depth);
-        ref Value first = ref InterpretedWindow(ref frame, Base);
+        ref Frame frame = ref Frames[Depth];
+        if (frame.Locals is not null || frame.Top - Base != registers) ThrowFrameChanged();
+        ref Value first = ref MemoryMarshal.GetReference(Window[..registers]);
         frame.Locals = locals;
         frame.InPlace = null;
         return ref first;
@@ -81,11 +115,19 @@ public sealed unsafe partial class ValueMachine
         return false;
     }
 
+    /// <summary>Call when all compiled code has returned. A frame that still had locals would point into the unused part of the thread's stack.</summary>
+    [Amortized("Each of these frames has cost a call since compiled code was entered.")]
+    internal void CheckSpilled()
+    {
+        for (int depth = LowestCompiled; depth <= Depth; depth++)
+            if (Frames[depth].Locals is not null) ThrowFrameChanged();
+    }
+
     /// <summary>Moves the arguments of a CALLV to the machine's stack, where they can be bound and become a frame.</summary>
     private void MoveArguments(ref Frame frame, Op* op)
     {
         int first = op->A / Op.Bytes + 1, end = first + op->B + (op->C != 0 ? 1 : 0);
-        FastPaths.CopyRange(ref Stack[Base + first], ref Unsafe.Add(ref frame.OffStack, first), end - first);
+        FastPaths.CopyRange(Stack.AsSpan(Base + first), Window[first..end]);
         frame.FirstMoved = (ushort)first;
     }
 
@@ -117,7 +159,7 @@ public sealed unsafe partial class ValueMachine
             // The current instruction might have written its result before completing.
             int result = depth == Depth ? Next->A / Op.Bytes : -1;
             bool isCalling = depth == Depth && Next->Plain == Isa.Opcode.Callv && frame.FirstMoved == 0;
-            for (int register = 0; register < body.Registers + Locals.Spare; register++)
+            for (int register = 0; register < frame.Top - first + Locals.Spare; register++)
             {
                 bool isDead = register >= count || register >= body.Variables && register != result && !IsLive(body, depth, instruction, register);
                 if (register < count && (isDead || frame.IsOffStack(register)) && !IsArgument(first + register)) Stack[first + register] = default;

@@ -67,7 +67,7 @@ public sealed unsafe partial class ValueMachine
     {
         if (member.Ref is not PropertyObject { Getter.Ref: NativeFunction maker }) return member;
         if (Singletons?.Get(maker.Name) is { IsBound: true } known) return known;
-        var call = new NativeCall(this, ref member, 0, maker);
+        var call = new NativeCall(this, [], maker);
         return AddSingleton(maker.Name, (HeapObject)maker.Code(ref call).Ref!);
     }
 

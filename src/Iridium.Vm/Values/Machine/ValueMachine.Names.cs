@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
@@ -57,7 +56,7 @@ public sealed unsafe partial class ValueMachine
     private bool UseNamespace(Op* op)
     {
         string name = NameOf(op);
-        Value space = Window;
+        Value space = Register(0);
         if (space.Ref is not DictObject names)
             return Throw(ErrorKind.TypeError, $"__prepare__() must return a dict here, not {Classes.Of(space).Name}");
         switch (op->Plain)
@@ -125,8 +124,8 @@ public sealed unsafe partial class ValueMachine
     private bool FindMethod(Op* op)
     {
         Value target = Register(op->B);
-        ref Value callee = ref Register(op->A);
-        if (CacheFor(op, target).TryLoadCallee(this, target, ref callee)) return true;
+        Span<Value> callee = Registers(op->A, 2);
+        if (CacheFor(op, target).TryLoadCallee(this, target, ref callee[0])) return true;
         string name = NameOf(op);
         ClassObject type = Classes.Of(target);
         bool isSpecial = op->Plain == Opcode.Special;
@@ -134,7 +133,7 @@ public sealed unsafe partial class ValueMachine
         if (target.Ref is SuperObject super && !isSpecial && super.Self.Ref != super.Start
             && (member = FindInherited(super, name)).Ref is FunctionObject or NativeFunction { IsMethod: true })
         {
-            (callee, Unsafe.Add(ref callee, 1)) = (member, super.Self);
+            (callee[0], callee[1]) = (member, super.Self);
             return true;
         }
         member = !isSpecial && target.Ref is ClassObject or ModuleObject or SuperObject ? default : FindMember(type, name);
@@ -142,10 +141,10 @@ public sealed unsafe partial class ValueMachine
         if (isSpecial ? member.Ref is FunctionObject or NativeFunction
             : member.Ref is FunctionObject or NativeFunction { IsMethod: true } && !HasOwn(target, name) && !IsInterceptedByClass(type, name))
         {
-            (callee, Unsafe.Add(ref callee, 1)) = (member, target);
+            (callee[0], callee[1]) = (member, target);
             return true;
         }
-        Unsafe.Add(ref callee, 1) = default;
+        callee[1] = default;
         return Complete(ReturnKind.Store, isSpecial ? Bind(member, target, type) : GetAttribute(target, name));
     }
 

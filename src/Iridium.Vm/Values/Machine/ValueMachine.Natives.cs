@@ -55,7 +55,7 @@ public sealed unsafe partial class ValueMachine
         FewArguments buffer = default;
         Value[] defaults = native.Parameters.Defaults;
         for (int index = 0; index < defaults.Length; index++) Locals.Store((Value*)&buffer + index, index < arguments.Length ? arguments[index] : defaults[index]);
-        Value result = RunBound(native, ref buffer[0], defaults.Length);
+        Value result = RunBound(native, buffer[..defaults.Length]);
         // Only these outcomes can lead to another call without a frame or an instruction in between.
         if (!result.IsBound || kind == ReturnKind.Truth) RuntimeHelpers.EnsureSufficientExecutionStack();
         return Complete(kind, result);
@@ -106,23 +106,23 @@ public sealed unsafe partial class ValueMachine
     private Value RunOnStack(NativeFunction native, int window, int count)
     {
         HoldArguments(window, count);
-        return RunBound(native, ref Stack[window], count);
+        return RunBound(native, Stack.AsSpan(window, count));
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private Value RunBound(NativeFunction native, ref Value first, int count)
+    private Value RunBound(NativeFunction native, Span<Value> arguments)
     {
-        if (native.Receiver is { } receiver && !IsValidReceiver(native, receiver, first) && FindInvalidReceiver(native, receiver, first) is { } wrong)
+        if (native.Receiver is { } receiver && !IsValidReceiver(native, receiver, arguments[0]) && FindInvalidReceiver(native, receiver, arguments[0]) is { } wrong)
             return Raise(ErrorKind.TypeError, wrong);
-        return RunChecked(native, ref first, count);
+        return RunChecked(native, arguments);
     }
 
     /// <summary>Runs a function whose arguments are bound, and whose receiver is known to be valid.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private Value RunChecked(NativeFunction native, ref Value first, int count)
+    private Value RunChecked(NativeFunction native, Span<Value> arguments)
     {
         if (native.Price != 0) Meter.Work(native.Price);
-        var call = new NativeCall(this, ref first, count, native);
+        var call = new NativeCall(this, arguments, native);
         long used = Meter.Used;
         Value result = Meter.TakeResult(RunCode(ref call), used);
         if (++_nativeCalls % CallsPerBackstopCheck == 0) Meter.CheckBackstop?.Invoke();

@@ -39,8 +39,7 @@ public sealed unsafe partial class ValueMachine
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool RunOperator(ReturnKind kind, NativeFunction method, Value left, Value right)
     {
-        Span<Value> arguments = [left, right];
-        Value result = RunChecked(method, ref arguments[0], arguments.Length);
+        Value result = RunChecked(method, [left, right]);
         if (!result.IsBound) RuntimeHelpers.EnsureSufficientExecutionStack();
         return Complete(kind, result);
     }

@@ -189,9 +189,7 @@ public sealed unsafe partial class ValueMachine
         if (kind is not (ReturnKind.Store or ReturnKind.Next)
             && (kind is < ReturnKind.InPlace or > ReturnKind.OperatorLast || result.Ref == SingletonObject.NotImplemented))
             return FinishOther(kind, result);
-        Value* locals = FrameOf(Depth).Locals;
-        if (locals is null) FastPaths.Initialize(ref FastPaths.At(ref InterpretedWindow(ref FrameOf(Depth), Base), Next->A), result);
-        else Locals.Store(locals + Next->A / Op.Bytes, result);
+        SetRegister(Next->A, result);
         return true;
     }
 

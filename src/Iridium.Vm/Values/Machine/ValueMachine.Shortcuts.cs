@@ -1,6 +1,3 @@
-using System.Runtime.CompilerServices;
-using System.Runtime.InteropServices;
-
 namespace Iridium.Vm.Values;
 
 /// <remarks>Calls that a <see cref="CallShortcut"/> performs.</remarks>
@@ -24,11 +21,13 @@ public sealed unsafe partial class ValueMachine
 
     /// <summary>CALLV of a dataclass or named tuple, with the arguments left where they are.</summary>
     /// <returns>What <see cref="Complete"/> returns, or null if the class has no shortcut or that declines the call.</returns>
-    private bool? TryCreateRecord(Op* op, ClassObject type, ref Value callee)
+    private bool? TryCreateRecord(Op* op, ClassObject type)
     {
         if (type.Instantiation == Instantiation.Unknown) type.Instantiation = FindInstantiation(type);
         // The register before the arguments, which is the callee's or the unbound receiver's, becomes the first argument.
-        ref Value first = ref Unsafe.Add(ref callee, op->C != 0 ? 1 : 0);
+        ref Value callee = ref Register(op->A);
+        Span<Value> arguments = Registers((ushort)(op->A + (op->C != 0 ? Op.Bytes : 0)), op->B + 1);
+        ref Value first = ref arguments[0];
         if (type.Shortcut is not { } shortcut || !type.IsCalledPlainly || op->C != 0 && first.IsBound) return null;
         bool initializes = type.Instantiation == Instantiation.Object;
         if (initializes)
@@ -39,7 +38,7 @@ public sealed unsafe partial class ValueMachine
         }
         FastPaths.Put(ref first, callee);
         ReadOnlySpan<Value> names = op->D < 0 ? default : ((TupleObject)Constants[op->D].Ref!).Items;
-        Value result = shortcut.TryCall(this, MemoryMarshal.CreateReadOnlySpan(ref first, op->B + 1), names);
+        Value result = shortcut.TryCall(this, arguments, names);
         if (result.IsBound || Outcome != NativeOutcome.Nothing) return Complete(initializes ? ReturnKind.Construct : ReturnKind.Store, result);
         first = default;
         callee = type;

@@ -212,7 +212,7 @@ public sealed unsafe partial class ValueMachine
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal bool SettleAfter(Op* op)
     {
-        // The engines index registers without bounds checks, so they must never continue one function on the frame of another.
+        // An engine must never continue one function on the frame of another.
         if (Next != op) ThrowFrameChanged();
         IsInFastPath = true;
         if (Meter.Debt == 0 || Settle() > (long)(op + 1)) return true;
@@ -221,7 +221,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     private static void ThrowFrameChanged() =>
-        throw new Execution.HostFailureException("An instruction has completed in another frame. This is a bug in Iridium; please report it.");
+        throw new Execution.HostFailureException("An instruction does not match the current frame. This is a bug in Iridium; please report it.");
 
     /// <summary>Exceeding the output limit aborts the program, and none of the last string is written.</summary>
     [Amortized("The text was charged for when it was built, and the output limit bounds its repetition.")]

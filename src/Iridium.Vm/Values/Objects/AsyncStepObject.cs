@@ -55,7 +55,7 @@ internal sealed class AsyncStepObject(GeneratorObject generator, Value sent, Exc
 
     /// <summary>Whether the generator is suspended at an <c>await</c>, in the middle of a step.</summary>
     private unsafe bool IsAwaiting => Generator is { HasStarted: true, IsCompleted: false, IsRunning: false }
-        && Generator.Body.Start[Generator.Instruction].Plain == Opcode.Delegate;
+        && Generator.Position->Plain == Opcode.Delegate;
 
     private static AsyncStepObject Self(ref NativeCall call) => call.Object<AsyncStepObject>(0);
 

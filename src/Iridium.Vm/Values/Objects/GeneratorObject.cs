@@ -26,6 +26,9 @@ internal sealed class GeneratorObject : HeapObject
         Registers = registers;
     }
 
+    /// <summary>The instruction to resume at.</summary>
+    internal unsafe Op* Position => (uint)Instruction < (uint)Body.Length ? Body.Start + Instruction : ThrowOutsideBody();
+
     public bool IsRunning { get; internal set; }
 
     public bool IsCompleted { get; internal set; }
@@ -34,7 +37,7 @@ internal sealed class GeneratorObject : HeapObject
     internal ExceptionObject? Handled { get; set; }
 
     /// <summary>What a suspended generator awaits or delegates to; otherwise None.</summary>
-    internal unsafe Value Awaited => HasStarted && !IsCompleted && !IsRunning && Body.Start[Instruction] is { Plain: Isa.Opcode.Delegate, B: var inner }
+    internal unsafe Value Awaited => HasStarted && !IsCompleted && !IsRunning && *Position is { Plain: Isa.Opcode.Delegate, B: var inner }
         ? Registers[inner / Op.Bytes] : Value.None;
 
     internal bool IsCoroutine => Class == Classes.Coroutine;
@@ -78,6 +81,9 @@ internal sealed class GeneratorObject : HeapObject
             && (Registers.Length != Body.Registers || (uint)Instruction >= (uint)Body.Code.Length)))
             throw new InvalidCastException("A generator's frame does not match its function.");
     }
+
+    private static unsafe Op* ThrowOutsideBody() =>
+        throw new Execution.HostFailureException("A generator is suspended outside its function. This is a bug in Iridium; please report it.");
 
     private static ClassObject ClassFor(FunctionCode code) =>
         !code.IsCoroutine ? Classes.Generator : code.IsGenerator ? Classes.AsyncGenerator : Classes.Coroutine;

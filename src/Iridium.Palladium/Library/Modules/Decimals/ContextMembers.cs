@@ -122,7 +122,7 @@ internal static class ContextMembers
         Value[] arguments = call.Meter.Scratch<Value>(method.Parameters.Count);
         for (int index = 1; index <= arguments.Length; index++)
             arguments[index - 1] = index < call.Count && call.Has(index) ? DecimalMembers.Other(ref call, index) : Value.None;
-        var inner = new NativeCall(call.Machine, ref arguments[0], arguments.Length, method);
+        var inner = new NativeCall(call.Machine, arguments, method);
         DecimalContext outer = DecimalMembers.Context(ref call);
         call.Meter.ArithmeticContext = Self(ref call);
         try

@@ -59,7 +59,7 @@ internal static partial class BytesMembers
                     ErrorKind.TypeError, $"{method.Name}() argument 2 must be a byte string of length 1, not {Classes.Of(call[part]).FullName}");
             arguments[part] = ToText(ref call, BytesLike.Read(call[part]));
         }
-        var text = new NativeCall(call.Machine, ref arguments[0], arguments.Length, method);
+        var text = new NativeCall(call.Machine, arguments, method);
         Value result = method.Code(ref text);
         // As in CPython, bytes that a method leaves unchanged are not copied.
         return ReferenceEquals(result.Ref, arguments[0].Ref) && call[0].Ref is BytesObject ? call[0] : FromText(ref call, result);
