@@ -23,17 +23,22 @@ public sealed class FrameFuzzTests
     [Fact]
     public void All_engines_agree_on_random_switches_between_frames()
     {
-        for (int seed = 0; seed < 3; seed++) Check(seed);
+        int upgrades = Enumerable.Range(0, 3).Sum(Check);
+        Assert.NotEqual(0, upgrades);
     }
 
     internal static void Fuzz(int first, int count)
     {
+        int upgrades = 0;
         for (int seed = first; seed < first + count; seed++)
-            if (Record.Exception(() => Check(seed)) is { } failure) Console.WriteLine($"Seed {seed}: {failure}");
+            if (Record.Exception(() => upgrades += Check(seed)) is { } failure) Console.WriteLine($"Seed {seed}: {failure}");
+        Console.Error.WriteLine($"{count} programs, {upgrades} upgrades");
     }
 
-    private static void Check(int seed)
+    /// <returns>The number of upgrades that were accepted.</returns>
+    private static int Check(int seed)
     {
+        int upgrades = 0;
         var random = new Random(seed);
         var first = new Machine(Compile(seed, 0), Limits);
         first.Values!.SetVariable("__name__", "app");
@@ -44,8 +49,11 @@ public sealed class FrameFuzzTests
             foreach (Machine machine in machines) machine.Begin(machine.Values!.FindVariable("run"), []);
             for (int slices = random.Next(4) == 0 ? random.Next(10) : 1000; slices > 0 && !machines[0].State.Ended; slices--) RunSlice(machines, random);
             if (!machines[0].State.Ended) Array.ForEach(machines, machine => machine.Abandon());
-            if (call % 4 == 0 && Upgrade(machines[1], Compile(seed, call / 4), call / 4) is { } upgraded) machines = Copy(upgraded, random);
+            if (call % 4 != 0 || Upgrade(machines[1], Compile(seed, call / 4), call / 4) is not { } upgraded) continue;
+            machines = Copy(upgraded, random);
+            upgrades++;
         }
+        return upgrades;
     }
 
     private static void RunSlice(Machine[] machines, Random random)

@@ -95,11 +95,6 @@ public sealed class OtherProcess : IDisposable
             Engines.FrameFuzzTests.Fuzz(int.Parse(seed), int.Parse(seeds));
             return;
         }
-        if (arguments is ["source", var number])
-        {
-            Console.Write(Engines.FrameProgram.Generate(int.Parse(number)));
-            return;
-        }
         if (arguments is ["growth"])
         {
             Console.WriteLine(Hostile.HostGrowthTests.MeasureGrowth());

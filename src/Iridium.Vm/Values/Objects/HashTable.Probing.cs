@@ -14,9 +14,12 @@ internal abstract partial class HashTable
     /// <summary>The largest tuple, and the longest string in it, that is hashed and compared for free.</summary>
     private const int FreeItems = 3, FreeItemLength = 24;
 
+    /// <summary>In a large table, a string in a tuple and its counterpart in the entry can each miss the processor's caches.</summary>
+    private const int FuelPerStringItem = 2;
+
     /// <returns>The index, -1 if the key is absent, or <see cref="Undecided"/>.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal int FindFast(ref Value key) => Probe(key, needsHash: false, out _);
+    internal int FindFast(ref Value key) => Probe(key, meter: null, needsHash: false, out _);
 
     /// <summary>
     /// Like <see cref="FindFast"/>, but first looks where the key was in the previous table, since records have the same keys in the
@@ -35,7 +38,7 @@ internal abstract partial class HashTable
     /// <summary>Adds a key or replaces its value, if the search and any growth are free. Otherwise returns false with no change.</summary>
     internal bool TryPutFast(Meter meter, ref Value key, Value item)
     {
-        int index = Probe(key, needsHash: true, out int hash);
+        int index = Probe(key, meter: null, needsHash: true, out int hash);
         if (index >= 0) FastPaths.Put(ref _entries[index].Item, item);
         if (index != -1) return index >= 0;
         if (_used == _entries.Length && (_used >= FreeSteps || Count != _used || !meter.HasRoom(EntryBytes * WithoutBuckets))) return false;
@@ -44,12 +47,13 @@ internal abstract partial class HashTable
         return true;
     }
 
+    /// <param name="meter">Null for a search that must be free.</param>
     /// <param name="needsHash">Whether the caller will add an absent key.</param>
     /// <param name="hash">The folded hash, if the key is absent and the caller needs it.</param>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private int Probe(Value key, bool needsHash, out int hash)
+    private int Probe(Value key, Meter? meter, bool needsHash, out int hash)
     {
-        if (!key.IsInteger) return key.Ref is string text ? ProbeString(text, needsHash, out hash) : ProbeObject(key.Ref, out hash);
+        if (!key.IsInteger) return key.Ref is string text ? ProbeString(text, needsHash, out hash) : ProbeObject(key.Ref, meter, out hash);
         int index = FirstNearby(hash = Fold(PlainData.HashInteger(key.Bits)));
         return index < 0 || _entries[index].Key.IsInteger && _entries[index].Key.Bits == key.Bits ? index : Undecided;
     }
@@ -83,10 +87,10 @@ internal abstract partial class HashTable
         return -1;
     }
 
-    private int ProbeObject(object? key, out int hash)
+    private int ProbeObject(object? key, Meter? meter, out int hash)
     {
         hash = 0;
-        if (key is TupleObject tuple) return ProbeTuple(tuple, out hash);
+        if (key is TupleObject tuple) return ProbeTuple(tuple, meter, out hash);
         if (key is not InstanceObject instance) return Undecided;
         if (instance.Class.Has(ClassTraits.HashByName)) return FindMember(instance);
         if (instance.Identity == 0 || instance.Mark == Shared || instance.Payload.IsBound || instance.Class.Has(ClassTraits.Hash | ClassTraits.Unhashable))
@@ -105,7 +109,7 @@ internal abstract partial class HashTable
     }
 
     [Bounded("The key has at most FreeItems items of FreeItemLength characters.")]
-    private int ProbeTuple(TupleObject key, out int hash)
+    private int ProbeTuple(TupleObject key, Meter? meter, out int hash)
     {
         hash = 0;
         ReadOnlySpan<Value> items = key.Items;
@@ -114,8 +118,12 @@ internal abstract partial class HashTable
         foreach (Value item in items)
         {
             if (item.IsInteger) all.Add(PlainData.HashInteger(item.Bits));
-            else if (item.Ref is string { Length: <= FreeItemLength } text) all.Add(PlainData.HashString(text, _seed));
-            else return Undecided;
+            else if (item.Ref is not string { Length: <= FreeItemLength } text || meter is null && _used > FreeSteps) return Undecided;
+            else
+            {
+                if (_used > FreeSteps) meter!.Work(FuelPerStringItem);
+                all.Add(PlainData.HashString(text, _seed));
+            }
         }
         int index = FirstNearby(hash = Fold(all.Finish()));
         if (index < 0) return index;

@@ -90,7 +90,7 @@ internal abstract partial class HashTable : HeapObject
     /// <exception cref="ProgramError">The key is unhashable.</exception>
     public bool TryFind(Meter meter, Value key, out int index)
     {
-        if ((index = FindFast(ref key)) != Undecided) return true;
+        if ((index = Probe(key, meter, needsHash: false, out _)) != Undecided) return true;
         index = -1;
         if (!PlainData.TryHash(meter, key, _seed, out long hash)) return false;
         return TryFind(meter, key, Fold(hash), out index);
@@ -297,7 +297,7 @@ internal abstract partial class HashTable : HeapObject
 
     private protected bool TryPut(Meter meter, Value key, Value item, bool replace)
     {
-        int index = Probe(key, needsHash: true, out int hash);
+        int index = Probe(key, meter, needsHash: true, out int hash);
         if (index == Undecided && !(PlainData.TryHash(meter, key, _seed, out long full) && TryFind(meter, key, hash = Fold(full), out index))) return false;
         if (index < 0) AddFolded(meter, key, hash, item);
         else if (replace) FastPaths.Put(ref _entries[index].Item, item);

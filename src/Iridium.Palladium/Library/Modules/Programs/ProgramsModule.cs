@@ -12,7 +12,7 @@ internal static class ProgramsModule
     public const string Prefix = "iridium.";
 
     /// <summary>The price of a request that addresses a program, which the host must find, perhaps in its store.</summary>
-    private const int MessageFuel = 700;
+    private const int MessageFuel = 1500;
 
     /// <summary>Bounds what a reference can hold. The runtime applies the exact rules when the reference is used.</summary>
     private const int MaxNameLength = 512;
