@@ -43,12 +43,21 @@ internal sealed class FrameProgram
             async def __aenter__(self): return await keep(pause())
             async def __aexit__(self, *failure): return await keep(pause())
             first = property(lambda self: next(self.item))
+        class Pipe:
+            def __init__(self, item): self.item = item
+            def __iter__(self): return self
+            __await__ = __iter__
+            def __next__(self): return self.send(None)
+            def send(self, value): return self.item.send(value)
+            def throw(self, failure, *rest): return self.item.throw(failure)
+            def close(self): act()
         def loop(items):
             for item in items: return item
         def replace(item): pool[draw(len(pool))] = keep(item)
         OPERATIONS = [
             next, next, loop, lambda x: len([y for y in x]), lambda x: any(x), lambda x: x.send(None), lambda x: x.send(None), lambda x: x.send(3),
-            lambda x: x.throw(error()), lambda x: x.close(), lambda x: replace(make()), lambda x: replace(make()), lambda x: replace(x.__await__()),
+            lambda x: x.throw(error()), lambda x: x.close(), lambda x: replace(make()), lambda x: replace(make()), lambda x: x.gi_yieldfrom.close(),
+            lambda x: x.throw(StopIteration(5)), lambda x: x.throw(error()), lambda x: x.cr_await.close(), lambda x: replace(x.__await__()),
             lambda x: replace(x.__anext__()), lambda x: replace(x.asend(4)), lambda x: replace(x.athrow(error())), lambda x: replace(x.aclose()),
         ]
         def act():
@@ -134,7 +143,8 @@ internal sealed class FrameProgram
         : _kind == Kind.Generator ? $"yield from {Source()}" : $"await {Choose("keep(pause())", "keep(pause())", Source())}")}), {Variable()})";
 
     /// <summary>A generator that makes others could go on without end, so those spend the driver's allowance of actions.</summary>
-    private string Source() => Choose("pick()", "Box(pick())", "(make() if act() else 0)", "(make() if act() else 0)", "keep(x for x in (1, 2))");
+    private string Source() => Choose(
+        "pick()", "Box(pick())", "Pipe(pick())", "(make() if act() else 0)", "Pipe(make() if act() else 0)", "keep(x for x in (1, 2))", "Box(iter((1, 2)))");
 
     private string Variable() => $"v{_random.Next(_variables)}";
 
