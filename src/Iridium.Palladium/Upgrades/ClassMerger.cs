@@ -34,7 +34,7 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report)
         foreach ((ClassObject old, ClassObject type) in heaps.Definitions.Classes)
         {
             MergeAttributes(old, heaps.Baseline.Definitions.Find(old) as ClassObject, type);
-            if (old.Layout == Classes.Tuple && FieldsOf(old) is { } before && FieldsOf(type) is { } after && !before.SequenceEqual(after))
+            if (old.Layout == Classes.Tuple && type.Layout == Classes.Tuple && FieldsOf(old) is { } before && FieldsOf(type) is { } after && !before.SequenceEqual(after))
                 _tuples[old] = new TupleChange(before, after, type);
         }
     }

@@ -66,6 +66,7 @@ internal sealed class DefinitionMap
     }
 
     /// <summary>Objects cannot move to a class that stores them differently, so the old class then counts as removed. Enum members do not move, but are replaced.</summary>
+    /// <remarks>Any class can pose as an enum, so this only chooses the outcome. <see cref="HeapTransfer.CheckLayout"/> enforces the rule.</remarks>
     private static bool CanReplace(ClassObject old, ClassObject fresh) => (MembersOf(old), MembersOf(fresh)) switch
     {
         (null, null) => old.Layout == fresh.Layout,

@@ -35,7 +35,7 @@ internal sealed class UpgradeLink
         int[] functions = MatchFunctions();
         HasSameCode = old.Own.Functions == fresh.Functions.Length && functions.Take(old.Own.Functions).All(number => number >= 0);
         var linker = new ImageLinker(new Relocation(old, version, functions, globals, modules), slot => names[slot], oldVersion);
-        for (int module = 0; module < modules.Length; module++) linker.KeepModule(module, canBeImported: old.Functions[old.Modules[module].Main].Code.Module == module);
+        for (int module = 0; module < modules.Length; module++) linker.KeepModule(module, canBeImported: old.HasTopLevelCode(module));
         for (int slot = 0; slot < globals.Length; slot++) linker.KeepGlobal(slot);
         for (int function = 0; function < functions.Length; function++) linker.KeepFunction(function);
         Working = linker.Link();

@@ -257,7 +257,11 @@ public sealed class Meter
         if (Used + bytes > _limit)
         {
             RecountLive();
-            if (Used + bytes > _limit) return false;
+            if (Used + bytes > _limit)
+            {
+                Used = Math.Min(Used, _limit);
+                return false;
+            }
         }
         Used += bytes;
         ChargeAllocation(bytes);
@@ -419,8 +423,10 @@ public sealed class Meter
     {
         DropCaches();
         if (Recount is null) return;
-        LargeGarbage.CheckPromoted();
         long held = Used - _before;
+        // The recount can exceed the work limit, and a snapshot of the aborted program must be restorable.
+        Used = Math.Min(Used, _limit);
+        LargeGarbage.CheckPromoted();
         _before = Recount();
         Used = _before + held;
         Audit.Reset();

@@ -22,6 +22,29 @@ public sealed class ObjectModelTests
         except TypeError as error: assert 'at most 255' in str(error)
         """);
 
+    [Fact]
+    public void A_class_cannot_get_two_layouts_by_hiding_a_slot() => Run("""
+        class Mixin: __slots__ = ('x',)
+        slot = Mixin.x
+        del Mixin.x
+        class Items(Mixin, list): pass
+        class Pairs(Mixin, dict): pass
+        Mixin.x = slot
+        try: type('Both', (Items, Pairs), {})
+        except TypeError as error: assert 'lay-out conflict' in str(error)
+        else: assert False
+        """);
+
+    /// <summary>The instances would be plain objects, which the native methods cannot work on.</summary>
+    [Fact]
+    public void A_native_type_without_a_constructor_cannot_be_a_base() => Run("""
+        import hashlib, itertools
+        for item in itertools.pairwise([]), iter([]), {}.keys(), hashlib.md5():
+            try: type('A', (type(item),), {})
+            except TypeError as error: assert 'not an acceptable base type' in str(error)
+            else: assert False
+        """);
+
     [Theory]
     [InlineData("f.__name__ = s", "property(f).__set__(1, 1)")]
     [InlineData("named = {s: 1}", "NameError(**named)")]

@@ -66,6 +66,33 @@ public sealed class SnapshotTests
         Assert.Contains("with the same name", verification.Error?.Message);
     }
 
+    [Fact]
+    public void A_program_that_exceeds_the_work_limit_while_its_memory_is_recounted_can_be_restored()
+    {
+        var limits = new Vm.Isa.Limits { HeapBytes = 200_000, InstructionFuel = 5000 };
+        var machine = new Machine(PythonScript.Compile("kept = None\nwhile True: kept = [kept]").Verified, limits);
+        Interpreter.Instance.Run(machine, 1_000_000, []);
+        Assert.Equal(Fault.WorkLimit, machine.Values!.Fault);
+        Assert.Equal(SnapshotError.None, Snapshot.Restore(Snapshot.Take(machine), machine.Image, limits).Error);
+    }
+
+    [Fact]
+    public void A_snapshot_in_which_the_attributes_of_an_object_are_not_a_dict_is_rejected()
+    {
+        Machine machine = Run("class A: pass\nitem = A()\nitem.__dict__");
+        ((InstanceObject)machine.Values!.FindVariable("item").Ref!).Slots[0] = 1L;
+        Assert.Equal(SnapshotError.State, Snapshot.Restore(Snapshot.Take(machine), machine.Image).Error);
+    }
+
+    /// <summary>An inline cache reads the slot of any object that has the shape.</summary>
+    [Fact]
+    public void A_snapshot_in_which_a_list_has_the_shape_of_an_instance_is_rejected()
+    {
+        Machine machine = Run("class A: pass\nitem = A()\nitem.x = 1\nitems = []");
+        machine.Values!.FindVariable("items").Object!.Shape = machine.Values.FindVariable("item").Object!.Shape;
+        Assert.Equal(SnapshotError.State, Snapshot.Restore(Snapshot.Take(machine), machine.Image).Error);
+    }
+
     /// <summary>IRIDIUM_FUZZ raises the number of snapshots.</summary>
     [Theory]
     [MemberData(nameof(Programs))]

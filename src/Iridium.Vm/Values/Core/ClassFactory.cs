@@ -5,6 +5,9 @@ internal sealed class ClassFactory(ValueMachine machine)
 {
     private const int MaxBases = 100;
 
+    /// <summary>The length of a chain of user-defined metaclasses, which snapshots follow recursively.</summary>
+    public const int MaxMetaclasses = 100;
+
     /// <summary>MRO searches are cached, so they cannot be metered: a restored machine has no caches.</summary>
     private const int MaxAncestors = 128;
 
@@ -22,10 +25,7 @@ internal sealed class ClassFactory(ValueMachine machine)
         meter.Work(FuelPerClass);
         CheckName(name);
         if (bases.Count > MaxBases) throw Invalid($"a class can have at most {MaxBases} bases");
-        int levels = 0;
-        for (ClassObject above = metaclass; !above.IsBuiltIn; above = above.Class)
-            if (++levels > MaxBases)
-                throw new ProgramError(ErrorKind.RecursionError, "metaclasses are nested too deeply");
+        if (IsNestedTooDeeply(metaclass)) throw new ProgramError(ErrorKind.RecursionError, "metaclasses are nested too deeply");
         var parents = new ClassObject[Math.Max(1, bases.Count)];
         parents[0] = Classes.Object;
         for (int index = 0; index < bases.Count; index++)
@@ -84,6 +84,13 @@ internal sealed class ClassFactory(ValueMachine machine)
     public static string CheckName(string name) => name.Length <= MaxNameLength ? name
         : throw new ProgramError(ErrorKind.ValueError, $"a class name can have at most {MaxNameLength} characters");
 
+    [Bounded("It stops after MaxMetaclasses.")]
+    public static bool IsNestedTooDeeply(ClassObject metaclass)
+    {
+        for (int level = 0; level < MaxMetaclasses && !metaclass.IsBuiltIn; level++) metaclass = metaclass.Class;
+        return !metaclass.IsBuiltIn;
+    }
+
     /// <summary>Whether a member has <c>__set_name__</c> or a base class overrides <c>__init_subclass__</c>.</summary>
     [ChargedByCaller("The number of members, as Make does.")]
     public static bool HasCreationHooks(ValueMachine machine, ClassObject made)
@@ -100,23 +107,30 @@ internal sealed class ClassFactory(ValueMachine machine)
         return false;
     }
 
-    private static bool IsFinal(ClassObject type) => type.IsBuiltIn && (type.Module, type.Name)
-        is ("types", not ("module" or "GenericAlias")) or ("builtins", "bool" or "range" or "slice" or "memoryview")
-        or ("re", "Pattern" or "Match");
+    private bool IsFinal(ClassObject type) => type.IsBuiltIn && (type.Module, type.Name) switch
+    {
+        ("types", not ("module" or "GenericAlias")) or ("builtins", "bool" or "range" or "slice" or "memoryview") or ("re", "Pattern" or "Match") => true,
+        ("builtins", "object") or ("datetime", "tzinfo") => false,
+        // A subclass would create plain instances, on which the native methods cannot work.
+        _ => machine.FindMember(type, "__new__").Ref == machine.FindMember(Classes.Object, "__new__").Ref,
+    };
 
     /// <summary>An object can have only one built-in layout, and slots from only one inheritance chain.</summary>
     [ChargedByCaller("The slots of all ancestors.")]
     private static void CheckLayout(ClassObject[] parents)
     {
-        ClassObject kind = Classes.Object;
+        // A program can hide a slot for a while, so the layouts are compared by themselves.
+        (ClassObject layout, ClassObject slots) = (Classes.Object, Classes.Object);
         for (int index = 0; index < parents.Length; index++)
         {
             if (Array.IndexOf(parents, parents[index], index + 1) >= 0)
                 throw Invalid($"duplicate base class {parents[index].Name}");
-            ClassObject own = Array.Find(parents[index].Mro, AddsSlots) ?? parents[index].Layout;
-            if (own.IsSubclassOf(kind)) kind = own;
-            else if (!kind.IsSubclassOf(own)) throw Invalid("multiple bases have instance lay-out conflict");
+            layout = MoreDerived(layout, parents[index].Layout);
+            slots = MoreDerived(slots, Array.Find(parents[index].Mro, AddsSlots) ?? parents[index].Layout);
         }
+
+        static ClassObject MoreDerived(ClassObject first, ClassObject second) =>
+            second.IsSubclassOf(first) ? second : first.IsSubclassOf(second) ? first : throw Invalid("multiple bases have instance lay-out conflict");
     }
 
     [ChargedByCaller("The number of slots.")]

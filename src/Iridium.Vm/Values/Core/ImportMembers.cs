@@ -16,7 +16,7 @@ internal static class ImportMembers
 
     /// <summary>Returns the top-level code of a module, or None if there is nothing to run.</summary>
     public static Value Begin(ref NativeCall call) =>
-        NumberOf(ref call) is { } number && (call.Truth(1) || call.Machine.Modules[number] is null)
+        NumberOf(ref call) is { } number && call.Machine.Program.HasTopLevelCode(number) && (call.Truth(1) || call.Machine.Modules[number] is null)
             ? call.Machine.BeginImport(number) : Value.None;
 
     /// <summary>Removes a module whose top-level code has failed, so that the import can be retried.</summary>

@@ -66,6 +66,9 @@ internal sealed unsafe class ProgramCode
     /// <summary>The part of the image that is the version as it was compiled.</summary>
     public OwnCounts Own { get; set; }
 
+    /// <summary>An upgrade retains a module that has been imported without its top-level code. Its <c>Main</c> is then another module's function.</summary>
+    public bool HasTopLevelCode(int module) => module < Own.Modules || Functions[Modules[module].Main].Code.Module == module;
+
     /// <summary>Returns the module that has a function's source lines.</summary>
     public ModuleCode SourceOf(FunctionCode function) => function.Retained?.Lines ?? Modules[function.Module];
 

@@ -31,18 +31,25 @@ internal sealed class Fingerprints(ProgramCode program, Func<int, string> nameOf
         foreach (int constant in (ReadOnlySpan<int>)[code.Documentation, code.Defaults]) to.Constant(constant < 0 ? Value.None : program.Constants[constant]);
         for (int index = 0; index < code.Length; index++)
         {
-            if (index + 1 < code.Length && StoresLineNumber(EncodedInstruction.At(program, code, index + 1))) continue;
             var instruction = EncodedInstruction.At(program, code, index);
             to.Raw([(byte)instruction.Opcode, instruction.A, instruction.B, instruction.C]);
             switch (instruction.KindOfD)
             {
+                case var _ when instruction.Opcode == Opcode.Int && index + 1 < code.Length && StoresLineNumber(EncodedInstruction.At(program, code, index + 1)): break;
                 case OperandKind.Constant: to.Constant(program.Constants[instruction.D]); break;
                 case OperandKind.Global: to.Text(nameOfGlobal(instruction.D)); break;
-                case OperandKind.Function: to.Signed((long)Of(instruction.D, depth + 1)); break;
+                case OperandKind.Function: Write(to, Of(instruction.D, depth + 1)); break;
                 default: to.Signed(instruction.D); break;
             }
         }
         return (_known[number] = BinaryPrimitives.ReadUInt128LittleEndian(SHA256.HashData(to.Written))).Value;
+    }
+
+    /// <summary>A search could find two functions that agree in half of the bits.</summary>
+    private static void Write(ImageWriter to, UInt128 fingerprint)
+    {
+        to.Signed((long)fingerprint);
+        to.Signed((long)(fingerprint >> 64));
     }
 
     private bool StoresLineNumber(EncodedInstruction instruction) =>

@@ -1,10 +1,11 @@
 using Iridium.Vm.Execution;
+using Iridium.Vm.Image;
 using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// Copies a heap into a machine of another image, replacing objects on the way. The copy goes through a snapshot, so no inline cache
+/// Copies a heap into a machine of another image, replacing objects as it copies. The copy goes through a snapshot, so no inline cache
 /// or compiled code survives it, and the source is left as it was.
 /// </summary>
 /// <param name="source">The machine whose objects belong to the relocation's source image.</param>
@@ -56,6 +57,17 @@ internal sealed class HeapTransfer(ValueMachine source, ValueMachine roots, Relo
         if (_replacements.TryGetValue(item, out HeapObject? known)) return known;
         HeapObject? replacement = item.Mark == HeapObject.Shared ? ReplaceConstant(item) : FindReplacement?.Invoke(item);
         return replacement is null || replacement == item ? item : _replacements[item] = replacement.Mark == HeapObject.Shared ? ReplaceConstant(replacement) ?? replacement : replacement;
+    }
+
+    /// <summary>
+    /// Checks an object that is copied, after its class. The copy keeps its representation, so it must not get a class with another one,
+    /// whatever made <see cref="FindReplacement"/> choose that class.
+    /// </summary>
+    /// <exception cref="ImageException">The layouts differ.</exception>
+    public void CheckLayout(HeapObject item)
+    {
+        if (!item.Class.IsBuiltIn && _replacements.GetValueOrDefault(item.Class) is { } replacement && (replacement as ClassObject)?.Layout != item.Class.Layout)
+            throw new ImageException(ImageErrorKind.Data, 0, $"it holds an object of the class {item.Class.QualifiedName}, whose built-in base type has changed.");
     }
 
     public string Replace(string text) => relocation.Relocate(text);

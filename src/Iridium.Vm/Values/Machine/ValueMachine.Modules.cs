@@ -185,6 +185,7 @@ public sealed unsafe partial class ValueMachine
         runs = false;
         if (!Program.ModulesByName.TryGetValue(name, out int number)) return ModuleOf(name) is not null;
         if (ModuleOf(name) is not null) return true;
+        if (!Program.HasTopLevelCode(number)) return false;
         runs = true;
         Invoke(ReturnKind.Module, BeginImport(number), []);
         return true;

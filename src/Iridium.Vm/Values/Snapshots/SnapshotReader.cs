@@ -10,12 +10,16 @@ namespace Iridium.Vm.Values;
 /// </exception>
 internal sealed class SnapshotReader : ObjectVisitor
 {
+    /// <summary>An object, its class and that class's metaclasses are read recursively.</summary>
+    private const int MaxNesting = 2 + ClassFactory.MaxMetaclasses;
+
     private readonly ByteReader _from;
     private readonly List<HeapObject> _objects = [];
     private readonly List<HeapObject> _libraryObjects = [];
     private readonly List<string> _strings = [];
     private readonly List<Shape> _shapes = [];
     private long _spare;
+    private int _nesting;
 
     private SnapshotReader(ValueMachine machine, ByteReader from)
         : base(machine)
@@ -92,15 +96,21 @@ internal sealed class SnapshotReader : ObjectVisitor
         field.Prepare();
     }
 
-    private static bool Fits(HeapObject item, ValueMachine machine) => item switch
+    /// <summary>Describes how an object violates what the engines assume without checking, or returns null.</summary>
+    private string? FindProblem(HeapObject item) => item switch
     {
-        ModuleObject { IsLibrary: true, Number: not ModuleObject.Dynamic, Name: var name } =>
-            name == "builtins" || machine.Library.Modules.ContainsKey(name),
-        ModuleObject module => module.Number < machine.Program.Modules.Length,
-        ExceptionObject exception => exception.Arguments is not null
-            && exception.Traceback.All(entry => (uint)entry.Function < machine.Program.Functions.Length),
-        _ => true,
+        InstanceObject instance => instance.Shape.IsOpen && instance.Slots[0].Ref is not DictObject ? "an object whose attributes are not a dict" : null,
+        { Shape.Count: > 0 } => "attribute slots in an object that has none",
+        ClassObject when ClassFactory.IsNestedTooDeeply(item.Class) => "metaclasses that are nested too deeply",
+        ModuleObject module when !HasModule(module) => "a module that the program does not have",
+        ExceptionObject { Arguments: null } => "an exception without arguments",
+        ExceptionObject exception when !exception.Traceback.All(entry => (uint)entry.Function < Machine.Program.Functions.Length) =>
+            "a function that the program does not have",
+        _ => null,
     };
+
+    private bool HasModule(ModuleObject module) => module is { IsLibrary: true, Number: not ModuleObject.Dynamic }
+        ? module.Name == "builtins" || Machine.Library.Modules.ContainsKey(module.Name) : module.Number < Machine.Program.Modules.Length;
 
     private void ReadObjects()
     {
@@ -109,7 +119,7 @@ internal sealed class SnapshotReader : ObjectVisitor
             HeapObject item = _objects[number];
             Visit(ref item.Identity);
             item.Visit(this);
-            if (!Fits(item, Machine)) throw _from.Invalid("a module or a function that the program does not have");
+            if (FindProblem(item) is { } problem) throw _from.Invalid(problem);
             if (item is InstanceObject) continue;
             DictObject? attributes = null;
             Visit(ref attributes);
@@ -160,7 +170,10 @@ internal sealed class SnapshotReader : ObjectVisitor
             case ObjectTag.KnownLibraryObject:
                 return _libraryObjects[(int)_from.Number()];
             case ObjectTag.NewObject:
-                return ReadNew(_from.Byte());
+                if (++_nesting > MaxNesting) throw _from.Invalid("metaclasses that are nested too deeply");
+                HeapObject item = ReadNew(_from.Byte());
+                _nesting--;
+                return item;
             default:
                 throw _from.Invalid($"a value of unknown kind {tag}");
         }

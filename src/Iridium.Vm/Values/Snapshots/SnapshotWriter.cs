@@ -211,6 +211,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
         // Each class and module has its own shape.
         if (item is ClassObject or ModuleObject) Object(item.Class);
         else WriteShape(item.Shape);
+        _transfer?.CheckLayout(item);
         // The reader must create the object before it knows the bases of a user-defined class.
         if (item is LibraryObject { Class.IsBuiltIn: false }) Object(item.Class.Mro.First(type => type.IsBuiltIn));
     }
