@@ -117,6 +117,16 @@ public sealed class GuardTests
             zones.read("../../../etc/passwd")
             """));
 
+    /// <summary>The first transition is the earliest that the format allows, and the type before it comes first.</summary>
+    [Fact]
+    public void A_time_zone_file_begins_with_local_mean_time() => Assert.Equal(
+        "(-2147483648,) True\n",
+        Run("""
+            import struct, zones
+            data = zones.read("Europe/Berlin")
+            print(struct.unpack_from(">l", data, 44), b"LMT\0CET" in data)
+            """));
+
     [Fact]
     public void A_library_can_exec_a_literal_in_its_top_level_code() =>
         Assert.Equal("uncaught KeyError\n", Run("import compat\ncompat.fail(KeyError())"));

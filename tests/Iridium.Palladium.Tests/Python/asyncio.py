@@ -64,3 +64,44 @@ for wrong in (5, None):
         asyncio.run(wrong)
     except ValueError as error:
         print(error)
+
+
+async def cancelled_in_gather(*message):
+    task, future = asyncio.create_task(asyncio.sleep(1)), asyncio.Future()
+    await asyncio.sleep(0)
+    task.cancel(*message)
+    future.cancel(*message)
+    print(await asyncio.gather(task, future, return_exceptions=True))
+    gathering = asyncio.gather(asyncio.sleep(1), return_exceptions=True)
+    await asyncio.sleep(0)
+    gathering.cancel(*message)
+    try:
+        await gathering
+    except asyncio.CancelledError as error:
+        print(repr(error), gathering.cancelled())
+
+
+async def cancelled_in_condition(notifications, cancellations):
+    condition, woken = asyncio.Condition(), []
+
+    async def wait(number):
+        async with condition:
+            await condition.wait()
+            woken.append(number)
+
+    tasks = [asyncio.create_task(wait(number)) for number in range(4)]
+    await asyncio.sleep(0)
+    async with condition:
+        condition.notify(notifications)
+        for _ in range(cancellations):
+            tasks[0].cancel()
+            await asyncio.sleep(0)
+    for _ in range(10):
+        await asyncio.sleep(0)
+    print(notifications, cancellations, woken)
+
+
+asyncio.run(cancelled_in_gather())
+asyncio.run(cancelled_in_gather("why"))
+for counts in (0, 1), (1, 1), (1, 2), (1, 3):
+    asyncio.run(cancelled_in_condition(*counts))

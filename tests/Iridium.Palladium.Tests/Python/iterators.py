@@ -53,3 +53,33 @@ try:
         del table[key]
 except RuntimeError as error:
     print(error)
+
+# The library writes these iterators as generators, which `yield from` must not reveal.
+import itertools
+
+
+class Indexed:
+    def __getitem__(self, index): return [1, 2][index]
+
+
+def numbers():
+    yield 1
+    yield 2
+
+
+def delegating(iterator):
+    yield from iterator
+
+
+for wrap in (lambda items: map(str, items), lambda items: filter(None, items), zip, enumerate, itertools.chain, itertools.accumulate,
+             lambda items: itertools.islice(items, 5), lambda items: iter(Indexed()), lambda items: iter(items.__next__, 0)):
+    for action in lambda outer: outer.send(1), lambda outer: outer.throw(KeyError), lambda outer: outer.close():
+        inner = wrap(numbers())
+        outer = delegating(inner)
+        next(outer)
+        try:
+            action(outer)
+        except Exception as error:
+            print(type(error).__name__, end=" ")
+        print(list(inner), end=" ")
+    print(hasattr(inner, "send"))

@@ -264,6 +264,7 @@ SMALL = {
     "chain": lambda: itertools.chain([1], [2]),
     "islice": lambda: itertools.islice([1, 2], 1, 2),
     "pairwise": lambda: itertools.pairwise([1, 2, 3]),
+    "accumulate": lambda: itertools.accumulate([1, 2]),
     "deque": lambda: collections.deque([1, 2]),
     "deque iterator": lambda: iter(collections.deque([1])),
     "product": lambda: itertools.product([1], [2]),

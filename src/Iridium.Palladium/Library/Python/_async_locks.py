@@ -153,9 +153,13 @@ class Condition(_Guard):
             raise RuntimeError("cannot wait on un-acquired lock")
         self.release()
         try:
-            await wait_in(self._waiters, lambda: wake_next(self._waiters))
-        finally:
-            await self._acquire_in_any_case()
+            try:
+                await wait_in(self._waiters)
+            finally:
+                await self._acquire_in_any_case()
+        except BaseException:
+            wake_next(self._waiters)           # as in CPython, whether or not this waiter had been notified
+            raise
         return True
 
     async def _acquire_in_any_case(self):
@@ -163,7 +167,6 @@ class Condition(_Guard):
             await self.acquire()
         except CancelledError:
             await self._acquire_in_any_case()
-            wake_next(self._waiters)
             raise
 
     async def wait_for(self, predicate):

@@ -1,6 +1,7 @@
 # Attributes of built-in objects that are included only if the program mentions them. See OptionalAttributes.cs.
 from _sys import calls, special, variables
 from copy import _recipe, _state
+from copyreg import __newobj__
 from sys import getsizeof
 
 
@@ -17,6 +18,8 @@ def ag_frame(target): return _frame_of(target, "async_generator", "ag_frame")
 def _method(target, function):
     if isinstance(target, super):
         target = target.__self__
+    if target is None:                         # __get__ would not bind it
+        return lambda *arguments: function(None, *arguments)
     return function if isinstance(target, type) else function.__get__(target)
 
 
@@ -25,15 +28,73 @@ def _reduce_ex(self, protocol, /):
 
 
 def _reduce(self):
-    """For `copy`, an immutable library object needs no recipe. Serializers such as PyYAML need one."""
-    recipe = _recipe(self)
-    if recipe == "Decimal":
-        return type(self), (str(self),)
-    clock = "hour minute second microsecond tzinfo"
-    fields = {"timedelta": "days seconds microseconds", "date": "year month day", "time": clock, "datetime": "year month day " + clock}
-    if isinstance(recipe, str) and recipe in fields:
-        return type(self), tuple([getattr(self, name) for name in fields[recipe].split()])
+    """Serializers such as PyYAML need the recipes of the library's types. `copy` does not, so other programs are spared them."""
+    for base in type(self).__mro__:
+        if recipe := _recipes.get(f"{base.__module__}.{base.__name__}"):
+            return recipe(self)
+    if isinstance(recipe := _recipe(self), str):
+        raise TypeError(f"cannot pickle {type(self).__name__!r} object")
     return recipe
+
+
+def _from_fields(names):
+    return lambda self: (type(self), tuple([getattr(self, name) for name in names.split()]))
+
+
+def _from_text(self):
+    return type(self), (str(self),)
+
+
+def _callable(self):
+    owner = getattr(self, "__self__", None)
+    return self.__name__ if owner is None or type(owner).__name__ == "module" else (getattr, (owner, self.__name__))
+
+
+def _timezone(self):
+    offset = self.utcoffset(None)
+    return type(self), (offset,) if str(self) == str(type(self)(offset)) else (offset, str(self)), None
+
+
+def _context(self):
+    kind, settings = _from_fields("prec rounding Emin Emax capitals clamp")(self)
+    return kind, (*settings, *[[signal for signal, is_set in signals.items() if is_set] for signals in (self.flags, self.traps)])
+
+
+_recipes = {
+    "builtins.NotImplementedType": repr,
+    "builtins.builtin_function_or_method": _callable,
+    "builtins.bytearray": lambda self: (type(self), (self.decode("latin-1"), "latin-1"), _state(self)),
+    "builtins.ellipsis": repr,
+    "builtins.method": _callable,
+    "builtins.range": _from_fields("start stop step"),
+    "collections.Counter": lambda self: (type(self), (dict(self),)),
+    "collections.OrderedDict": lambda self: (type(self), (), _state(self), None, iter(self.items())),
+    "collections.defaultdict": lambda self: (
+        type(self), () if self.default_factory is None else (self.default_factory,), None, None, iter(self.items())),
+    "datetime.IsoCalendarDate": lambda self: (tuple, (tuple(self),)),
+    "datetime.date": _from_fields("year month day"),
+    "datetime.datetime": _from_fields("year month day hour minute second microsecond tzinfo"),
+    "datetime.time": _from_fields("hour minute second microsecond tzinfo"),
+    "datetime.timedelta": _from_fields("days seconds microseconds"),
+    "datetime.timezone": _timezone,
+    "decimal.Context": _context,
+    "decimal.Decimal": _from_text,
+    "decimal.DecimalTuple": lambda self: (__newobj__, (type(self), *self), None, None, None),
+    "enum.Enum": _from_fields("_value_"),
+    "fractions.Fraction": _from_fields("numerator denominator"),
+    "ipaddress.IPv4Address": _from_fields("_ip"),
+    "ipaddress.IPv4Interface": _from_text,
+    "ipaddress.IPv4Network": _from_text,
+    "ipaddress.IPv6Address": _from_text,
+    "ipaddress.IPv6Network": _from_text,
+    "json.decoder.JSONDecodeError": _from_fields("msg doc pos"),
+    "random.Random": lambda self: (type(self), (), self.getstate()),
+    "re.RegexFlag": _from_fields("value"),
+    "time.struct_time": lambda self: (type(self), (tuple(self),)),
+    "types.GenericAlias": _from_fields("__origin__ __args__"),
+    "types.SimpleNamespace": lambda self: (type(self), (), self.__dict__),
+    "zoneinfo.ZoneInfo": _from_fields("key"),
+}
 
 
 class frame:

@@ -28,6 +28,7 @@ class Future:
     __class_getitem__ = classmethod(GenericAlias)
     _is_work = False                           # whether it runs by itself, so that its failure may go unnoticed
     _call = 0                                  # the number of the async call that it belongs to
+    _message = ""                              # the argument of cancel(), which gather reports
 
     def __init__(self, *, loop=None):
         self._loop = loop or get_event_loop()
@@ -77,6 +78,8 @@ class Future:
     def cancel(self, msg=None):
         if self._state != "pending":
             return False
+        if msg is not None:
+            self._message = msg
         self._end("cancelled", None, CancelledError() if msg is None else CancelledError(msg))
         return True
 
@@ -173,7 +176,7 @@ class Task(Future):
         try:
             waits = self._coro.send(None) if error is None else self._coro.throw(error)
         except StopIteration as stop:
-            super().cancel() if self._cancel else self.set_result(stop.value)
+            super().cancel(*self._cancel.args) if self._cancel else self.set_result(stop.value)
         except CancelledError as cancelled:
             self._end("cancelled", None, cancelled)
         except (KeyboardInterrupt, SystemExit) as end:

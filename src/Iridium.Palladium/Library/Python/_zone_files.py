@@ -8,7 +8,7 @@ from datetime import datetime
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
 _FOLDER = "/usr/share/zoneinfo/"
-_FIRST, _LAST, _WEEK = -2**31, 2**31 - 1, 7 * 86400
+_ANCIENT, _FIRST, _LAST, _WEEK = -2**33, -2**31, 2**31 - 1, 7 * 86400
 
 
 def _zone_at(path):
@@ -38,8 +38,9 @@ def _tzif(zone):
         moment = datetime.fromtimestamp(second, zone)
         return int(moment.utcoffset().total_seconds()), bool(moment.dst()), moment.tzname()
 
-    times = list(_transitions(rules_at))
-    kinds = list(dict.fromkeys(map(rules_at, [_FIRST, *times])))
+    # The format starts in 1901. As in the system's files, earlier times get the zone's first rules, which are its local mean time.
+    times = ([] if rules_at(_ANCIENT) == rules_at(_FIRST) else [_FIRST]) + list(_transitions(rules_at))
+    kinds = list(dict.fromkeys(map(rules_at, [_ANCIENT, *times])))
     names = "".join([f"{name}\0" for _, _, name in kinds])
     return b"".join([
         struct.pack(f">4s16x6l{len(times)}l", b"TZif", 0, 0, 0, len(times), len(kinds), len(names), *times),

@@ -109,9 +109,10 @@ def gather(*coros_or_futures, return_exceptions=False):
             outer.set_exception(child._error)
         elif not left:
             if outer._asked:
-                Future.cancel(outer)
+                outer.set_exception(child._error if child.cancelled() else CancelledError())
             else:
-                outer.set_result([child._result if child._error is None else child._error for child in children])
+                outer.set_result([CancelledError(child._message) if child.cancelled() else child._result if child._error is None else child._error
+                                  for child in children])
 
     if not children:
         outer.set_result([])

@@ -127,7 +127,11 @@ def _recipe(x):
         call = __newobj_ex__, (kind, *x.__getnewargs_ex__())
     elif hasattr(kind, "__getnewargs__"):
         call = __newobj__, (kind, *x.__getnewargs__())
-    elif base := [base for base in (str, int, float, complex, bytes) if isinstance(x, base)]:
+    elif isinstance(x, complex):
+        call = __newobj__, (kind, x.real, x.imag)
+    elif kind is type(None):
+        call = __newobj__, (kind,)
+    elif base := [base for base in (str, int, float, bytes) if isinstance(x, base)]:
         call = __newobj__, (kind, base[0].__add__(x, base[0]()))
     elif isinstance(x, tuple):
         call = tuple.__new__, (kind, [*x])

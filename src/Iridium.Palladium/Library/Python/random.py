@@ -32,6 +32,9 @@ class Random(_Generator):
 
     __copy__ = __deepcopy__
 
+    def __setstate__(self, state):
+        self.setstate(state)
+
     def triangular(self, low=0.0, high=1.0, mode=None):
         drawn = self.random()
         if high == low:

@@ -22,6 +22,7 @@ internal static class CoreMembers
         [Classes.Super] = SuperMembers.Table,
         [Classes.Module] = ModuleMembers.Table,
         [Classes.Generator] = GeneratorMembers.Table,
+        [GeneratorObject.IteratorType] = GeneratorMembers.NativeIteratorTable,
         [Classes.Coroutine] = GeneratorMembers.CoroutineTable,
         [Classes.AsyncGenerator] = GeneratorMembers.AsyncTable,
         [AsyncStepObject.Type] = AsyncStepObject.Members,

@@ -34,6 +34,9 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
 
     public Op* Start;
 
+    /// <summary>The type of the object that a call creates, if this is a generator or coroutine.</summary>
+    public ClassObject GeneratorType = null!;
+
     /// <summary>The number of instructions with which a class body binds a name. It is known once the code is decoded.</summary>
     public int NameAssignments { get; private set; }
 
@@ -94,6 +97,7 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     {
         Program = program;
         Start = program.Ops + Code.Start;
+        GeneratorType = GeneratorObject.TypeFor(Code, program.Modules[Code.Module]);
     }
 
     /// <summary>Decodes the code if this is the first call.</summary>

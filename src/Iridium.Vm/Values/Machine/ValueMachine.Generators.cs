@@ -110,8 +110,8 @@ public sealed unsafe partial class ValueMachine
             Value inner = Register(Next->B);
             if (exception.Class == Classes.Of(ErrorKind.GeneratorExit) && inner.Ref is not AsyncStepObject)
                 return Invoke(ReturnKind.Delegate, PreludeFunction("close_and_raise"), [inner, exception]);
-            if (inner.Ref is AsyncStepObject { IsUnderWay: true } step) inner = step.Generator;
-            else if (inner.Ref is not GeneratorObject { IsCompleted: false })
+            if (inner.Ref is AsyncStepObject { IsInFlight: true } step) inner = step.Generator;
+            else if (inner.Ref is not GeneratorObject { IsCompleted: false, ActsAsIterator: false })
             {
                 if (FindMember(inner, "throw") is not { IsBound: true } method) return Throw(exception);
                 // A native method can lead back here without a frame.
@@ -313,7 +313,7 @@ public sealed unsafe partial class ValueMachine
     {
         Value inner = Register(op->B);
         Value sent = Register(op->A);
-        if (inner.Ref is GeneratorObject generator) return Resume(ReturnKind.Delegate, generator, sent);
+        if (inner.Ref is GeneratorObject generator && (sent.IsNone || !generator.ActsAsIterator)) return Resume(ReturnKind.Delegate, generator, sent);
         if (inner.Ref is AsyncStepObject step)
         {
             (Value first, ExceptionObject? exception) = step.TakeFirst(sent);

@@ -28,8 +28,8 @@ internal sealed class AsyncStepObject(GeneratorObject generator, Value sent, Exc
 
     public GeneratorObject Generator => _generator!;
 
-    /// <summary>Whether the first resumption is over, so that the step only passes values and exceptions on.</summary>
-    public bool IsUnderWay => !_sent.IsBound;
+    /// <summary>Whether the first resumption has completed, so that the step only passes values and exceptions on.</summary>
+    public bool IsInFlight => !_sent.IsBound;
 
     /// <summary>
     /// Returns the value to send or the exception to raise on the first resumption. Later values come from the awaiter.

@@ -20,11 +20,14 @@ internal sealed class GeneratorObject : HeapObject
     internal bool HasStarted;
 
     internal GeneratorObject(FunctionBody body, Value[] registers)
-        : base(ClassFor(body.Code))
+        : base(body.GeneratorType)
     {
         Body = body;
         Registers = registers;
     }
+
+    /// <summary>The type of the library's generators that implement a native iterator of CPython, unless they are given a more specific one.</summary>
+    internal static ClassObject IteratorType { get; } = new("iterator", "itertools", Classes.Object);
 
     public bool IsRunning { get; internal set; }
 
@@ -41,6 +44,9 @@ internal sealed class GeneratorObject : HeapObject
 
     /// <summary>Whether this is an asynchronous generator, which both yields and awaits.</summary>
     internal bool IsAsynchronous => Class == Classes.AsyncGenerator;
+
+    /// <summary>Whether this implements a built-in iterator such as <c>map</c>, which has no <c>send</c> or <c>throw</c>.</summary>
+    internal bool ActsAsIterator => Class != Classes.Coroutine && Class != Classes.Generator && Class != Classes.AsyncGenerator;
 
     /// <summary>The term for this object in error messages.</summary>
     [Bounded("It is one of three literals.")]
@@ -60,11 +66,11 @@ internal sealed class GeneratorObject : HeapObject
     internal override void Visit(IFieldVisitor fields)
     {
         ((ObjectVisitor)fields).Visit(ref Body);
-        (bool isRunning, bool hasEnded, ExceptionObject? handled) = (IsRunning, IsCompleted, Handled);
+        (bool isRunning, bool isCompleted, ExceptionObject? handled) = (IsRunning, IsCompleted, Handled);
         fields.Visit(ref isRunning);
-        fields.Visit(ref hasEnded);
+        fields.Visit(ref isCompleted);
         fields.Visit(ref handled);
-        (IsRunning, IsCompleted, Handled) = (isRunning, hasEnded, handled);
+        (IsRunning, IsCompleted, Handled) = (isRunning, isCompleted, handled);
         fields.Visit(ref HasStarted);
         fields.Visit(ref Instruction);
         // While the generator runs, its registers are in a frame.
@@ -79,6 +85,8 @@ internal sealed class GeneratorObject : HeapObject
             throw new InvalidCastException("A generator's frame does not match its function.");
     }
 
-    private static ClassObject ClassFor(FunctionCode code) =>
-        !code.IsCoroutine ? Classes.Generator : code.IsGenerator ? Classes.AsyncGenerator : Classes.Coroutine;
+    /// <remarks>Module 1 is the prelude.</remarks>
+    internal static ClassObject TypeFor(FunctionCode code, ModuleCode module) =>
+        code.IsCoroutine ? code.IsGenerator ? Classes.AsyncGenerator : Classes.Coroutine
+        : module.IsLibrary && (code.Module == 1 || module.Name == "itertools") ? IteratorType : Classes.Generator;
 }
