@@ -94,12 +94,12 @@ public sealed partial class PythonProgram
     private async ValueTask<bool> Wait(Task changed, TimeSpan time, bool blocks, CancellationToken cancellationToken)
     {
         if (changed.IsCompleted) return false;
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Task delay = HostCalls.Sleep(time, _host.Time, over.Token);
+        using var delayCancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task delay = HostCalls.Sleep(time, _host.Time, delayCancellation.Token);
         if (blocks) Task.WaitAny([changed, delay], CancellationToken.None);
         else await Task.WhenAny(changed, delay).ConfigureAwait(false);
         bool hasElapsed = delay.IsCompletedSuccessfully;
-        _ = over.CancelAsync();
+        _ = delayCancellation.CancelAsync();
         return hasElapsed;
     }
 

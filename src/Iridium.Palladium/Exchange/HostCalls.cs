@@ -94,7 +94,7 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
     private Func<CancellationToken, Task<object?>> Prepare(HostRequest request, string tenant, long number, bool mayBlock)
     {
         (string name, HostObject? target) = (request.Call![0].String ?? "", HostMethod.TargetOf(request));
-        // A script without a host cannot start a host call either, and learns what it tried to call.
+        // A script without a host cannot start a host call either, and its error names what it tried to call.
         if (name.StartsWith(TasksModule.Prefix, StringComparison.Ordinal))
             name = request.Call[1].Ref is TupleObject { Items: [{ String: { } function }, _] } ? function : $"{ProgramsModule.Prefix}call";
         return Prepare(name, target, () => (TupleObject)request.Call[1].Ref!, isArranged: target is null, new IdempotencyKey(program, number) { Tenant = tenant }, mayBlock);

@@ -295,7 +295,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         ?? Values.Modules.Where(module => module is not null).Select(module => Identify(module!, name).Ref as ClassObject)
             .FirstOrDefault(type => type is not null);
 
-    /// <summary>Reads a variable to learn what kind of value it has.</summary>
+    /// <summary>Reads a variable to find out what kind of value it has.</summary>
     private Value Identify(ModuleObject module, string name) => GrowingStringIn(module, name)?.Head ?? Values.FindInModule(module, name);
 
     /// <summary>Reading such a variable as the program does would charge it, and could exceed a limit outside the engine.</summary>

@@ -137,13 +137,13 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         if (type == typeof(int)) return value.IsInteger && value.Bits == (int)value.Bits ? (int)value.Bits : null;
         if (type == typeof(double)) return value.IsFloat ? value.Float : null;
         if (type != typeof(List<string>) || value.Ref is not ListObject list) return null;
-        var texts = new List<string>(list.Count);
+        var strings = new List<string>(list.Count);
         foreach (Value item in list.Items)
         {
             if (item.String is not { } text) return null;
-            texts.Add(text);
+            strings.Add(text);
         }
-        return texts;
+        return strings;
     }
 
     /// <summary>

@@ -184,18 +184,18 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
 
     public void WriteData(Statement.Directive directive, List<byte> bytes)
     {
-        bool texts = directive.Name is ".asciiz" or ".ascii";
+        bool takesString = directive.Name is ".asciiz" or ".ascii";
         bool single = directive.Name is ".asciiz" or ".ascii" or ".space";
         if (directive.Arguments.Any(argument => argument.Syntax == OperandSyntax.Broken)) return;
         Argument? wrong = directive.Arguments.FirstOrDefault(argument =>
-            texts
+            takesString
                 ? argument.Syntax != OperandSyntax.String
                 : argument.Syntax is OperandSyntax.String or OperandSyntax.Register);
         if (wrong is not null || directive.Arguments.Count == 0 || (single && directive.Arguments.Count > 1))
         {
             Report((wrong ?? directive.Arguments.Skip(1).FirstOrDefault())?.Span ?? directive.Span,
                 DiagnosticKind.Operand,
-                $"{directive.Name} needs {(texts ? "one string" : single ? "one number" : "numbers")}",
+                $"{directive.Name} needs {(takesString ? "one string" : single ? "one number" : "numbers")}",
                 $"for example: {DataDirective.Example(directive.Name)}");
             bytes.AddRange(new byte[DataLength(directive)]);
             return;

@@ -78,8 +78,8 @@ public sealed class VerifiedImage
             Values?.Modules[..Values.Own.Modules] ?? [], module => !module.IsLibrary && !module.File.EndsWith(".pyi", StringComparison.Ordinal));
         if (only is not null) own = [.. own.Where(module => only.Length == 0 || module.Name == only).Take(1)];
         if (own.Length == 0 || own.Any(module => module.Source is null)) return Hash;
-        IEnumerable<string> texts = own.Select(module => $"{module.Source!.Length} {module.Source}");
-        return SHA256.HashData(System.Text.Encoding.UTF8.GetBytes(string.Concat(texts.Order(StringComparer.Ordinal))));
+        IEnumerable<string> sources = own.Select(module => $"{module.Source!.Length} {module.Source}");
+        return SHA256.HashData(System.Text.Encoding.UTF8.GetBytes(string.Concat(sources.Order(StringComparer.Ordinal))));
     }
 
     /// <summary>Returns the whole image, including the header.</summary>

@@ -9,8 +9,8 @@ namespace Iridium.Vm.Values;
 /// They differ only in strings that contain surrogate pairs.
 /// </summary>
 /// <remarks>
-/// Each program has one instance, on its <see cref="Meter"/>. A short string is scanned for each question, and a long one only once.
-/// Every answer about a string with surrogates costs fuel, whether or not that string is cached.
+/// Each program has one instance, on its <see cref="Meter"/>. A short string is scanned for each request, and a long one only once.
+/// Every result about a string with surrogates costs fuel, whether or not that string is cached.
 /// </remarks>
 internal sealed class CodePoints(Meter meter)
 {
@@ -96,9 +96,9 @@ internal sealed class CodePoints(Meter meter)
     [Bounded("It builds a static table.")]
     private static string[] MakeLatin()
     {
-        string[] texts = new string[256];
-        for (int code = 0; code < texts.Length; code++) texts[code] = string.Intern(((char)code).ToString());
-        return texts;
+        string[] strings = new string[256];
+        for (int code = 0; code < strings.Length; code++) strings[code] = string.Intern(((char)code).ToString());
+        return strings;
     }
 
     [Bounded("Callers pass a string of at most Long code units, or one block of a longer one.")]
@@ -123,7 +123,7 @@ internal sealed class CodePoints(Meter meter)
     /// <summary>Skips the second half of a surrogate pair, which counts toward the block in which it begins.</summary>
     private static int StartAtOrAfter(string text, int offset) => offset > 0 && IsPair(text, offset - 1) ? offset + 1 : offset;
 
-    /// <summary>Charges for one question about a string that has surrogates.</summary>
+    /// <summary>Charges for one request about a string that has surrogates.</summary>
     /// <returns>What is recorded about a long string; null for a short one.</returns>
     private Known? Charge(string text)
     {

@@ -1,4 +1,4 @@
-"""Writes Codecs.txt, with CPython 3.13: a row for each encoding of texts, with its names. If a byte is a character in it, the
+"""Writes Codecs.txt, with CPython 3.13: a row for each text encoding, with its names. If a byte is a character in it, the
 256 code points follow, as hexadecimal numbers and ranges; fffd stands for none."""
 import encodings.aliases
 import itertools

@@ -92,7 +92,7 @@ internal readonly record struct Digits(
     }
 
     /// <summary>Like <see cref="Scale"/>, in floating point. Returns -1 if the result is long or the product is a tie.</summary>
-    public static long ScaleQuickly(double number, long power)
+    public static long ScaleFast(double number, long power)
     {
         if (power is < 0 or > 15) return -1;
         // Halves are floats in this range, so rounding the product can reach one but not cross it.
@@ -104,7 +104,7 @@ internal readonly record struct Digits(
     [Bounded("The range of floats and MaxPlaces keep the integers below 6,000 bits.")]
     private static string Scale(double number, int power)
     {
-        if (ScaleQuickly(number, power) is >= 0 and var quick) return quick.ToString(CultureInfo.InvariantCulture);
+        if (ScaleFast(number, power) is >= 0 and var scaled) return scaled.ToString(CultureInfo.InvariantCulture);
         long bits = BitConverter.DoubleToInt64Bits(number);
         int exponent = (int)(bits >> MantissaBits & 0x7FF);
         ulong mantissa = (ulong)bits & ((1UL << MantissaBits) - 1);

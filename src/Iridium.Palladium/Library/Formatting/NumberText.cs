@@ -87,7 +87,7 @@ internal static class NumberText
         if (specification.Type is not ('\0' or 'e' or 'E' or 'f' or 'F' or 'g' or 'G' or 'n' or '%'))
             throw specification.UnknownType();
         if (specification is { Type: 'f', IsAlternate: false, DropsNegativeZero: false }
-            && Digits.ScaleQuickly(number, specification.Precision) is >= 0 and var scaled)
+            && Digits.ScaleFast(number, specification.Precision) is >= 0 and var scaled)
         {
             AppendScaled(ref buffer, double.IsNegative(number), scaled, specification.Precision, specification);
             return;

@@ -14,13 +14,13 @@ internal struct PendingText(Meter meter)
 
     public readonly bool HasPlaceholders => _parts is not null;
 
-    /// <param name="gap">The data that the prelude needs to fill the placeholder.</param>
-    public void AddPlaceholder(TupleObject gap)
+    /// <param name="placeholder">The data that the prelude needs to fill the placeholder.</param>
+    public void AddPlaceholder(TupleObject placeholder)
     {
         _parts ??= new ListObject(meter);
         _parts.Add(meter, Take());
-        meter.Take(TupleObject.BytesFor(gap.Count));
-        _parts.Add(meter, gap);
+        meter.Take(TupleObject.BytesFor(placeholder.Count));
+        _parts.Add(meter, placeholder);
     }
 
     /// <summary>Returns the string, or the list if there are placeholders.</summary>

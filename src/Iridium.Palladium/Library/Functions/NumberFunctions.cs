@@ -36,7 +36,7 @@ internal static class NumberFunctions
         if (value.IsFloat && Math.Abs(value.Float) < 9e18)
         {
             if (!call.Has(1)) return (long)Math.Round(value.Float);
-            if (call[1].IsInteger && FloatMembers.TryRoundQuickly(value.Float, call[1].Bits, out double rounded)) return rounded;
+            if (call[1].IsInteger && FloatMembers.TryRoundFast(value.Float, call[1].Bits, out double rounded)) return rounded;
         }
         if (call.Machine.FindMember(value, "__round__") is not { IsBound: true } method)
             return call.Raise(ErrorKind.TypeError, $"type {Classes.Of(value).FullName} doesn't define __round__ method");

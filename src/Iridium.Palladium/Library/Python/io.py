@@ -257,7 +257,7 @@ class StringIO(_InMemory, TextIOBase):
     def _line_end(self, content, start, limit):
         if not self._splits_at_return:
             return _InMemory._line_end(self, content, start, limit)
-        # In blocks, because a text can lack either character.
+        # In blocks, because a string can lack either character.
         for start in range(start, limit, 1024):
             end = min(start + 1024, limit)
             feed = content.find("\n", start, end)

@@ -16,11 +16,11 @@ def _encoded(value):
     return None if value is None else value.encode("ascii")
 
 
-def _for_bytes(function, *texts):
+def _for_bytes(function, *strings):
     """URLs can be bytes, and None counts as bytes. The result is then bytes too."""
-    if any([text and isinstance(text, str) for text in texts]):
+    if any([text and isinstance(text, str) for text in strings]):
         raise TypeError("Cannot mix str and non-str arguments")
-    return _encoded(function(*[text.decode("ascii") if text else "" for text in texts]))
+    return _encoded(function(*[text.decode("ascii") if text else "" for text in strings]))
 
 
 class _Result:
@@ -133,7 +133,7 @@ def _check_host(netloc):
 
 def urlsplit(url, scheme="", allow_fragments=True):
     if not isinstance(url, str):
-        return _for_bytes(lambda *texts: urlsplit(*texts, allow_fragments), url, scheme)
+        return _for_bytes(lambda *strings: urlsplit(*strings, allow_fragments), url, scheme)
     if scheme and not isinstance(scheme, str):
         raise TypeError("Cannot mix str and non-str arguments")
     blanks = "".join(map(chr, range(33)))
@@ -156,7 +156,7 @@ def urlsplit(url, scheme="", allow_fragments=True):
 
 def urlparse(url, scheme="", allow_fragments=True):
     if not isinstance(url, str):
-        return _for_bytes(lambda *texts: urlparse(*texts, allow_fragments), url, scheme)
+        return _for_bytes(lambda *strings: urlparse(*strings, allow_fragments), url, scheme)
     scheme, netloc, path, query, fragment = urlsplit(url, scheme, allow_fragments)
     params = ""
     folder, slash, last = path.rpartition("/")
@@ -170,7 +170,7 @@ def urlparse(url, scheme="", allow_fragments=True):
 def urlunsplit(components):
     scheme, netloc, url, query, fragment = components
     if not isinstance(scheme, str):
-        return _for_bytes(lambda *texts: urlunsplit(texts), scheme, netloc, url, query, fragment)
+        return _for_bytes(lambda *strings: urlunsplit(strings), scheme, netloc, url, query, fragment)
     if netloc or scheme and scheme in uses_netloc and (not url or url.startswith("/")) or url.startswith("//"):
         url = f"//{netloc or ''}{'/' if url and not url.startswith('/') else ''}{url}"
     if scheme:
@@ -183,7 +183,7 @@ def urlunsplit(components):
 def urlunparse(components):
     scheme, netloc, url, params, query, fragment = components
     if not isinstance(scheme, str):
-        return _for_bytes(lambda *texts: urlunparse(texts), scheme, netloc, url, params, query, fragment)
+        return _for_bytes(lambda *strings: urlunparse(strings), scheme, netloc, url, params, query, fragment)
     return urlunsplit((scheme, netloc, f"{url};{params}" if params else url, query, fragment))
 
 
@@ -200,7 +200,7 @@ def urljoin(base, url, allow_fragments=True):
     if not base or not url:
         return url or base
     if not isinstance(base, str) or not isinstance(url, str):
-        return _for_bytes(lambda *texts: urljoin(*texts, allow_fragments), base, url)
+        return _for_bytes(lambda *strings: urljoin(*strings, allow_fragments), base, url)
     near = urlsplit(base, "", allow_fragments)
     far = urlsplit(url, near.scheme, allow_fragments)
     if far.scheme != near.scheme or far.scheme not in uses_relative:

@@ -1,6 +1,6 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>Answers <c>isinstance</c> without a call for the metaclasses of the library: those of enums and of abstract base classes.</summary>
+/// <summary>Evaluates <c>isinstance</c> without a call for the metaclasses of the library: those of enums and of abstract base classes.</summary>
 internal static class InstanceChecks
 {
     /// <returns>Null if the metaclass has to be asked.</returns>
@@ -13,9 +13,9 @@ internal static class InstanceChecks
         if (!machine.IsLibraryFunction(check, "ABCMeta.__instancecheck__")
             || !machine.IsLibraryFunction(machine.FindMember(wanted.Class, "__subclasscheck__"), "ABCMeta.__subclasscheck__"))
             return null;
-        // The class keeps the answers that it has given.
+        // The class keeps its earlier results.
         return machine.FindMember(wanted, "_abc_impl").Ref is TupleObject { Items: [_, { Ref: DictObject known }] }
-            && known.TryFind(machine.Meter, actual, out int index) && index >= 0 && known.ItemAt(index) is { IsBoolean: true } answer
-                ? answer.Bits != 0 : null;
+            && known.TryFind(machine.Meter, actual, out int index) && index >= 0 && known.ItemAt(index) is { IsBoolean: true } result
+                ? result.Bits != 0 : null;
     }
 }

@@ -16,12 +16,12 @@ internal static class ImageLoader
     {
         var from = new ImageReader(data);
         var constants = new Value[from.Count()];
-        var texts = new Dictionary<string, string>();
+        var strings = new Dictionary<string, string>();
         for (int index = 0; index < constants.Length; index++)
         {
             Value constant = from.Constant();
             // Intern equal strings, because names are compared by reference first.
-            if (constant.Ref is string text && !texts.TryAdd(text, text)) constant = texts[text];
+            if (constant.Ref is string text && !strings.TryAdd(text, text)) constant = strings[text];
             constants[index] = constant;
         }
         var globals = new GlobalCode[from.Count()];

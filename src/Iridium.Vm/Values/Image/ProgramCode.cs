@@ -156,11 +156,11 @@ internal sealed unsafe class ProgramCode
 
     private Dictionary<string, int> CollectStrings()
     {
-        var texts = new Dictionary<string, int>(ReferenceEqualityComparer.Instance);
+        var strings = new Dictionary<string, int>(ReferenceEqualityComparer.Instance);
         for (int number = 0; number < Constants.Length; number++)
-            if (Constants[number].String is { } text) texts.TryAdd(text, number);
-        foreach (string text in UnnumberedStrings()) texts.TryAdd(text, Unnumbered);
-        return texts;
+            if (Constants[number].String is { } text) strings.TryAdd(text, number);
+        foreach (string text in UnnumberedStrings()) strings.TryAdd(text, Unnumbered);
+        return strings;
     }
 
     private IEnumerable<string> UnnumberedStrings()

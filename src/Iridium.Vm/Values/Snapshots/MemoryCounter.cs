@@ -21,7 +21,7 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     private readonly string?[] _recent = new string?[RecentStrings];
     /// <summary>The objects are wrapped because storing into an array of a base class checks the type.</summary>
     private readonly Stack<ValueTuple<HeapObject>> _waiting = new();
-    private readonly StringCounter _texts = new(machine.Program);
+    private readonly StringCounter _strings = new(machine.Program);
     private long _bytes;
     private long _stringReferences;
     private int _mark;
@@ -87,10 +87,10 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
             }
             Machine.Meter.SharedShapes = classes.Sum(type => type.EmptyShape.SharedCount);
         }
-        _texts.Flush();
-        _bytes += _texts.Bytes;
+        _strings.Flush();
+        _bytes += _strings.Bytes;
         // Every reference to a string is looked up by its identity.
-        return objects + _texts.Count + _stringReferences / 2;
+        return objects + _strings.Count + _stringReferences / 2;
     }
 
     public override int ValidateLength(int length, int used) => length;
@@ -156,6 +156,6 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
         ref string? recent = ref _recent[(text.Length * 31 + text[0] * 7 + text[^1]) & (RecentStrings - 1)];
         if (ReferenceEquals(recent, text)) return;
         recent = text;
-        _texts.Add(text);
+        _strings.Add(text);
     }
 }

@@ -27,25 +27,25 @@ internal sealed class SnapshotWriter : ObjectVisitor
     private bool _hasNativeFunctions;
     private LongWork.HeapWalk _walk;
 
-    private SnapshotWriter(ValueMachine machine, ByteWriter to, IEqualityComparer<string> texts)
+    private SnapshotWriter(ValueMachine machine, ByteWriter to, IEqualityComparer<string> comparer)
         : base(machine)
     {
         _to = to;
-        _strings = new(texts);
+        _strings = new(comparer);
         SnapshotFormat = ValueSnapshot.FormatVersion;
         _firstMark = machine.BeginMarks();
     }
 
     public override bool IsReading => false;
 
-    /// <param name="texts">
+    /// <param name="comparer">
     /// Determines which strings are shared. The default is reference equality, so that a restored machine counts the
     /// same memory.
     /// </param>
     /// <param name="transfer">Replaces objects and relocates functions, if the heap has objects of another image.</param>
-    public static void Write(ValueMachine machine, ByteWriter to, IEqualityComparer<string>? texts = null, HeapTransfer? transfer = null)
+    public static void Write(ValueMachine machine, ByteWriter to, IEqualityComparer<string>? comparer = null, HeapTransfer? transfer = null)
     {
-        var writer = new SnapshotWriter(machine, to, texts ?? ReferenceEqualityComparer.Instance) { _transfer = transfer };
+        var writer = new SnapshotWriter(machine, to, comparer ?? ReferenceEqualityComparer.Instance) { _transfer = transfer };
         machine.Visit(writer);
         writer.TryWriteObjects(static _ => true);
     }

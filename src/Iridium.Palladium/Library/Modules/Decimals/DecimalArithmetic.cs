@@ -168,7 +168,7 @@ internal static class DecimalArithmetic
     [ChargedByCaller("The operand, and any zeros that are appended.")]
     public static DecimalObject Rescale(DecimalObject number, long exponent, DecimalRounding rounding)
     {
-        if ((SmallDecimals.Rescale(number, exponent, rounding) ?? WideDecimals.Rescale(number, exponent, rounding)) is { } quick) return quick;
+        if ((SmallDecimals.Rescale(number, exponent, rounding) ?? WideDecimals.Rescale(number, exponent, rounding)) is { } fast) return fast;
         if (number.IsZero) return new DecimalObject(number.IsNegative, 0, exponent);
         return exponent <= number.Exponent
             ? new DecimalObject(number.IsNegative, number.Digits * PowersOfTen.Of(number.Exponent - exponent), exponent)

@@ -89,7 +89,7 @@ internal static class HeapModule
         {
             if (child + 1 < items.Length)
             {
-                if (!TryLessQuickly(items[child], items[child + 1], out bool less))
+                if (!TryLessFast(items[child], items[child + 1], out bool less))
                 {
                     // A comparison can fail, and must then find every item in the heap.
                     items[place = hole] = item;
@@ -112,7 +112,7 @@ internal static class HeapModule
         {
             call.Work(1);
             ref Value parent = ref items[(place - 1) / 2];
-            if (!TryLessQuickly(item, parent, out bool less) && !PlainData.TryLess(call.Meter, item, parent, out less)) return false;
+            if (!TryLessFast(item, parent, out bool less) && !PlainData.TryLess(call.Meter, item, parent, out less)) return false;
             if (!less) break;
             FastPaths.Copy(ref items[place], ref parent);
             FastPaths.Put(ref parent, item);
@@ -122,7 +122,7 @@ internal static class HeapModule
 
     /// <summary>Most heaps hold numbers, or tuples whose first items, a cost or a time, decide.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static bool TryLessQuickly(Value left, Value right, out bool less)
+    private static bool TryLessFast(Value left, Value right, out bool less)
     {
         if (left.Ref is TupleObject { Count: > 0 } first && right.Ref is TupleObject { Count: > 0 } second
             && first.Shape == second.Shape && first.Shape == Classes.Tuple.EmptyShape)

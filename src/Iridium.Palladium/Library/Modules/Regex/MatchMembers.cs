@@ -48,22 +48,22 @@ internal static class MatchMembers
         TupleObject wanted = call.Object<TupleObject>(1);
         if (wanted.Count == 0) return One(ref call, 0);
         if (wanted.Count == 1) return One(ref call, wanted[0]);
-        Value[] texts = call.Meter.NewArray<Value>(wanted.Count);
-        for (int index = 0; index < texts.Length; index++)
+        Value[] strings = call.Meter.NewArray<Value>(wanted.Count);
+        for (int index = 0; index < strings.Length; index++)
         {
-            texts[index] = One(ref call, wanted[index]);
-            if (!texts[index].IsBound) return default;
+            strings[index] = One(ref call, wanted[index]);
+            if (!strings[index].IsBound) return default;
         }
-        return new TupleObject(texts);
+        return new TupleObject(strings);
     }
 
     private static Value Groups(ref NativeCall call)
     {
         MatchObject match = ChargeForAllGroups(ref call);
-        Value[] texts = call.Meter.NewArray<Value>(match.Groups);
-        for (int index = 0; index < texts.Length; index++)
-            texts[index] = match.Group(call.Meter, index + 1) is { IsBound: true } text ? text : call[1];
-        return new TupleObject(texts);
+        Value[] strings = call.Meter.NewArray<Value>(match.Groups);
+        for (int index = 0; index < strings.Length; index++)
+            strings[index] = match.Group(call.Meter, index + 1) is { IsBound: true } text ? text : call[1];
+        return new TupleObject(strings);
     }
 
     private static Value GroupDict(ref NativeCall call)

@@ -242,10 +242,10 @@ internal sealed class RegexTask : NativeIterator
     {
         if (program.Groups <= 1) return Group(meter, marks, program.Groups, _subject!.Slice(meter, 0, 0));
         meter.Take(TupleObject.BytesFor(0));
-        Value[] texts = meter.NewArray<Value>(program.Groups);
-        for (int group = 1; group <= texts.Length; group++)
-            texts[group - 1] = Group(meter, marks, group, _subject!.Slice(meter, 0, 0));
-        return new TupleObject(texts);
+        Value[] strings = meter.NewArray<Value>(program.Groups);
+        for (int group = 1; group <= strings.Length; group++)
+            strings[group - 1] = Group(meter, marks, group, _subject!.Slice(meter, 0, 0));
+        return new TupleObject(strings);
     }
 
     private Value Group(Meter meter, ReadOnlySpan<int> marks, int group, Value otherwise) =>

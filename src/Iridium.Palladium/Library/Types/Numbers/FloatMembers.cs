@@ -187,9 +187,9 @@ internal static class FloatMembers
     }
 
     /// <summary>Like <see cref="RoundTo"/>, for the usual amounts and few places.</summary>
-    public static bool TryRoundQuickly(double number, long places, out double rounded)
+    public static bool TryRoundFast(double number, long places, out double rounded)
     {
-        long digits = Digits.ScaleQuickly(number, places);
+        long digits = Digits.ScaleFast(number, places);
         rounded = digits < 0 ? 0 : Math.CopySign((double)digits / SmallDecimals.Powers[(int)places], number);
         return digits >= 0;
     }

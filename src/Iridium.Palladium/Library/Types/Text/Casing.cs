@@ -60,7 +60,7 @@ internal static partial class Casing
         changed.Value == code || UnicodeVersion.IsTooNew(code) || UnicodeVersion.IsTooNew(changed.Value) ? code : changed.Value;
 
     /// <summary>Whether a sigma is preceded by a letter and not followed by one, ignoring marks.</summary>
-    [Amortized("On average over a text, whose characters are charged for: only the two sigmas beside a run of marks read it.")]
+    [Amortized("On average over a string, whose characters are charged for: only the two sigmas beside a run of marks read it.")]
     private static bool EndsWord(ReadOnlySpan<char> text, int offset)
     {
         int before = offset - 1;
