@@ -57,3 +57,6 @@ print(asyncio.run(cancelled_as_it_is_woken()))
 
 import re
 print(re.match("a+", "a" * 60))
+
+import re
+print([bool(re.match(f"(?i){pair[0]}", pair[1])) for pair in ("\xdf\u1e9e", "\u1e9e\xdf", "\u0390\u1fd3", "\u03b0\u1fe3", "\ufb06\ufb05")])

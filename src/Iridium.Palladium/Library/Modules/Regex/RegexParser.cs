@@ -180,7 +180,7 @@ internal sealed partial class RegexParser
     private bool HasCases(int code, RegexFlags flags) =>
         code < 128 || IsAsciiOnly(flags) ? (code | 0x20) is >= 'a' and <= 'z'
             : Characters.ToLower(code) != code || Characters.ToUpper(code) != code || Characters.Fold(code) != code
-            || code is 0x390 or 0x3B0 or 0xFB06;
+            || code is 0xDF or 0x390 or 0x3B0 or 0xFB06;
 
     private void ParseRepeat(List<RegexNode> parts, int code, int start, RegexFlags flags)
     {
