@@ -66,6 +66,9 @@ internal sealed unsafe class ProgramCode
     /// <summary>The part of the image that is the version as it was compiled.</summary>
     public OwnCounts Own { get; set; }
 
+    /// <summary>An upgrade retains a module that has been imported without its top-level code. Its <c>Main</c> is then another module's function.</summary>
+    public bool HasTopLevelCode(int module) => module < Own.Modules || Functions[Modules[module].Main].Code.Module == module;
+
     /// <summary>Returns the module that has a function's source lines.</summary>
     public ModuleCode SourceOf(FunctionCode function) => function.Retained?.Lines ?? Modules[function.Module];
 
@@ -153,11 +156,11 @@ internal sealed unsafe class ProgramCode
 
     private Dictionary<string, int> CollectStrings()
     {
-        var texts = new Dictionary<string, int>(ReferenceEqualityComparer.Instance);
+        var strings = new Dictionary<string, int>(ReferenceEqualityComparer.Instance);
         for (int number = 0; number < Constants.Length; number++)
-            if (Constants[number].String is { } text) texts.TryAdd(text, number);
-        foreach (string text in UnnumberedStrings()) texts.TryAdd(text, Unnumbered);
-        return texts;
+            if (Constants[number].String is { } text) strings.TryAdd(text, number);
+        foreach (string text in UnnumberedStrings()) strings.TryAdd(text, Unnumbered);
+        return strings;
     }
 
     private IEnumerable<string> UnnumberedStrings()
