@@ -27,6 +27,7 @@ internal sealed class TimersBenchmark : IBenchmark
     {
         int count = options.Scaled(2000);
         var firings = new Firings(count);
+        using var active = new ActivePrograms();
         using var store = new BenchmarkStore();
         using var node = new BenchmarkNode(
             iridium => (iridium.Store.Location, iridium.Node.PassivateAfter) = (store.Location, TimeSpan.FromSeconds(1)), output: firings);
@@ -35,11 +36,8 @@ internal sealed class TimersBenchmark : IBenchmark
         Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = 64 }, async (number, cancellationToken) =>
             await node.Client.GetProgram("alarm", $"{number}").CallAsync<object?>(
                 "schedule", [due.ToUnixTimeMilliseconds() / 1000.0], cancellationToken: cancellationToken)).Wait();
-        while (node.Members.Status.ActivePrograms > 0)
-        {
-            if (DateTimeOffset.UtcNow > due - MinPassivated) throw new InvalidOperationException("The instances were not passivated in time. Use a smaller scale.");
-            Thread.Sleep(100);
-        }
+        if (due - MinPassivated - DateTimeOffset.UtcNow is not { Ticks: > 0 } left || !active.WhenNone().Wait(left))
+            throw new InvalidOperationException("The instances were not passivated in time. Use a smaller scale.");
         ICollection<Firing> all = firings.All.WaitAsync(due - DateTimeOffset.UtcNow + TimeSpan.FromMinutes(2)).Result;
         yield return Duel.Once($"the first of {count} timers runs late by", "s", () => (all.Min(firing => firing.Ran) - due).TotalSeconds, "0.1");
         yield return Duel.Once($"the first of {count} timers is committed after", "s", () => (all.Min(firing => firing.Committed) - due).TotalSeconds, "");

@@ -27,8 +27,7 @@ internal sealed record ServerSettings(string Store, string Alias = "node1")
 }
 
 /// <param name="Transactions">The store's write transactions, except renewals of the lease.</param>
-/// <param name="Members">The members that are up and have introduced themselves.</param>
-internal sealed record ServerStatus(int ActivePrograms, long Transactions, int Members);
+internal sealed record ServerStatus(long Transactions);
 
 /// <summary>A node in a process of its own, which serves counters at the same URL as Restate. It stops when its input is closed.</summary>
 internal static class CounterServer
@@ -43,6 +42,7 @@ internal static class CounterServer
     public static async Task<int> RunAsync(string json)
     {
         using MeterListener listener = CountTransactions();
+        using var active = new ActivePrograms();
         await using WebApplication app = Build(JsonSerializer.Deserialize<ServerSettings>(json)!);
         var client = app.Services.GetRequiredService<IIridiumClient>();
         var cluster = app.Services.GetRequiredService<IIridiumCluster>();
@@ -57,9 +57,9 @@ internal static class CounterServer
         app.MapPost("/deploy", () => client.DeployAsync("counter", client.Compile(CallsBenchmark.Counter, "counter.py")));
         WorkflowsBenchmark.Map(app, client);
         app.MapPost("/list", (ProgramQuery query) => TimePageAsync(client, query));
-        app.MapGet("/status", async (bool? members) => new ServerStatus(
-            cluster.Status.ActivePrograms, Interlocked.Read(ref _transactions),
-            members is true ? (await cluster.GetMembersAsync()).Count(member => member is { Status: "Up", Alias: not null }) : 0));
+        app.MapGet("/status", () => new ServerStatus(Interlocked.Read(ref _transactions)));
+        app.MapPost("/wait/passivated", (CancellationToken aborted) => active.WhenNone().WaitAsync(aborted));
+        app.MapPost("/wait/members", (int count, CancellationToken aborted) => WaitForMembersAsync(cluster, count, aborted));
         await app.StartAsync();
         await cluster.WaitUntilReadyAsync();
         Console.WriteLine($"{Ready}{app.Urls.Single()}");
@@ -90,6 +90,17 @@ internal static class CounterServer
             akka.WithIridium();
         });
         return builder.Build();
+    }
+
+    /// <summary>Waits until this many members are up and have introduced themselves.</summary>
+    private static async Task WaitForMembersAsync(IIridiumCluster cluster, int count, CancellationToken cancellationToken)
+    {
+        // The subscription comes first, so that no change is missed.
+        await using IAsyncEnumerator<NodeEvent> events = cluster.SubscribeAsync(cancellationToken).GetAsyncEnumerator(cancellationToken);
+        while ((await cluster.GetMembersAsync(cancellationToken)).Count(member => member is { Status: "Up", Alias: not null }) < count)
+        {
+            if (!await events.MoveNextAsync()) throw new InvalidOperationException("The node stopped before the cluster had formed.");
+        }
     }
 
     private static async Task<double> TimePageAsync(IIridiumClient client, ProgramQuery query)

@@ -34,7 +34,7 @@ internal sealed class FailoverBenchmark : IBenchmark
             {
                 nodes.Add(new IridiumService(new ServerSettings(store.Location, $"node{i}") { Port = i == 0 ? seed : CounterService.FreePort(), SeedPort = seed }));
             }
-            foreach (IridiumService node in nodes) node.WaitUntil(status => status.Members == nodes.Count, members: true);
+            foreach (IridiumService node in nodes) node.WaitForMembers(nodes.Count);
             IridiumService caller = nodes[(victim + 2) % 3];
             caller.Deploy();
 

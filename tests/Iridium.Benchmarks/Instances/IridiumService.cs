@@ -23,7 +23,7 @@ internal sealed class IridiumService : CounterService
         }
         while (!line.StartsWith(CounterServer.Ready, StringComparison.Ordinal));
         SecondsToReady = Stopwatch.GetElapsedTime(start).TotalSeconds;
-        Http.BaseAddress = new Uri(line[CounterServer.Ready.Length..]);
+        (Http.BaseAddress, Http.Timeout) = (new Uri(line[CounterServer.Ready.Length..]), TimeSpan.FromMinutes(2));
         _process.StandardOutput.BaseStream.CopyToAsync(Stream.Null);
 
         // Like a readiness probe. It keeps the start of Kestrel and of this process's HttpClient out of the first call.
@@ -41,7 +41,7 @@ internal sealed class IridiumService : CounterService
         }
     }
 
-    public ServerStatus GetStatus(bool members = false) => Http.GetFromJsonAsync<ServerStatus>($"/status?members={members}").Result!;
+    public ServerStatus GetStatus() => Http.GetFromJsonAsync<ServerStatus>("/status").Result!;
 
     public void Deploy() => Post("/deploy");
 
@@ -51,17 +51,9 @@ internal sealed class IridiumService : CounterService
     /// <summary>Returns the milliseconds that the node took for the first page of a list.</summary>
     public double TimePage(ProgramQuery query) => double.Parse(Post("/list", JsonContent.Create(query)));
 
-    public void WaitUntil(Func<ServerStatus, bool> condition, bool members = false)
-    {
-        long start = Stopwatch.GetTimestamp();
-        while (GetStatus(members) is var status && !condition(status))
-        {
-            if (Stopwatch.GetElapsedTime(start) > TimeSpan.FromMinutes(2)) throw new TimeoutException($"The node is still at {status}.");
-            Thread.Sleep(100);
-        }
-    }
+    public void WaitForMembers(int count) => Post($"/wait/members?count={count}");
 
-    public void WaitUntilPassivated() => WaitUntil(status => status.ActivePrograms == 0);
+    public void WaitUntilPassivated() => Post("/wait/passivated");
 
     /// <summary>Shuts the node down gracefully.</summary>
     public void Stop()
