@@ -51,7 +51,7 @@ public static class Program
         Invocation.Debug debug when debug.File.EndsWith(".py", StringComparison.Ordinal) => RunRecordedDebug(debug),
         Invocation.Debug debug => Task.FromResult(RunDebug(debug)),
         Invocation.Check check => Task.FromResult(
-            new CheckCommand(Console.Out, Console.Error, Resolve(check.Settings).Json).Run(check.Files)),
+            new CheckCommand(Console.Out, Console.Error, Resolve(check.Settings).Json, check.AllWarnings).Run(check.Files)),
         Invocation.Test test => Task.FromResult(RunTests(test)),
         Invocation.Build build => Task.FromResult(
             BuildCommand.Run(build.File, build.Image, build.IsShown, Console.Out, Console.Error)),

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Iridium.Node.Options;
+using Iridium.Node.Programs;
 
 namespace Iridium.Node.Client;
 
@@ -35,7 +36,7 @@ internal sealed class RolloutCommands
             JsonObject body = sources.Read();
             if (words.GetValue(inMemory)) body["isDurable"] = false;
             string path = PathOf(words.GetValue(name) ?? Path.GetFileNameWithoutExtension(words.GetRequiredValue(file)));
-            return DeployAsync(words, session, HttpMethod.Put, path, body, confirm);
+            return DeployAsync(words, session, path, body, sources.File, confirm);
         }
 
         return
@@ -48,7 +49,7 @@ internal sealed class RolloutCommands
                     : DeployFileAsync(words, session, sources, null);
             }),
             commands.Define("rollback", "Deploy a deployment's previous source as a new version", [deployment, .. Shared],
-                (words, session) => DeployAsync(words, session, HttpMethod.Post, $"{PathOf(words.GetRequiredValue(deployment))}/rollback", [], null)),
+                (words, session) => DeployAsync(words, session, $"{PathOf(words.GetRequiredValue(deployment))}/rollback", [], null, null)),
             commands.Define("promote", "Give a canary version to all keys", [deployment], async (words, session) =>
             {
                 JsonElement promoted = await session.Api.PostAsync($"{PathOf(words.GetRequiredValue(deployment))}/promote");
@@ -104,8 +105,17 @@ internal sealed class RolloutCommands
         return deployment.Flag("isNew") ? $"Deployed {title}{source}{share}" : $"{title} is up to date{share}";
     }
 
+    private static void PrintWarnings(ClientSession session, JsonElement[] warnings, string file)
+    {
+        var packages = new PackageWarnings();
+        string folder = Path.GetDirectoryName(file) ?? "";
+        string[] own = [.. warnings.Where(one => !packages.TryCount(one.Text("kind"), Path.Combine(folder, one.Text("file")), file)).Select(one => one.Text("text"))];
+        foreach (string text in own.Concat(packages.Summarize([file]))) session.Errors.WriteLine(ClientSession.Sanitize(text));
+    }
+
+    /// <param name="file">The main module; null for a rollback.</param>
     /// <param name="confirm">Is asked before a version with new migrations is deployed.</param>
-    private async Task DeployAsync(ParseResult words, ClientSession session, HttpMethod method, string path, JsonObject body, Func<string[], Task<bool>>? confirm)
+    private async Task DeployAsync(ParseResult words, ClientSession session, string path, JsonObject body, string? file, Func<string[], Task<bool>>? confirm)
     {
         (bool isDryRun, bool skipsPlan) = (words.GetValue(_dryRun), words.GetValue(_noPlan));
         if (skipsPlan && (isDryRun || words.GetValue(_all) || confirm is not null))
@@ -128,8 +138,8 @@ internal sealed class RolloutCommands
             body["expectedVersion"] = from;
         }
         body["skipPlan"] = true;
-        (_, JsonElement deployed) = await session.Api.SendAsync(method, path, body.ToJsonString());
-        foreach (JsonElement warning in session.Json ? [] : deployed.Items("warnings")) session.Errors.WriteLine(ClientSession.Sanitize(warning.Text("text")));
-        session.Print(deployed, Describe(method == HttpMethod.Put ? deployed.Field("deployment") : deployed));
+        (_, JsonElement deployed) = await session.Api.SendAsync(file is null ? HttpMethod.Post : HttpMethod.Put, path, body.ToJsonString());
+        if (file is not null && !session.Json) PrintWarnings(session, deployed.Items("warnings"), file);
+        session.Print(deployed, Describe(file is null ? deployed : deployed.Field("deployment")));
     }
 }

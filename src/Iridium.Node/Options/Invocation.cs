@@ -26,7 +26,7 @@ public abstract record Invocation
     public sealed record Debug(string File, ImmutableArray<string> Arguments) : Invocation;
 
     /// <summary>Report the errors in programs without running them.</summary>
-    public sealed record Check(ImmutableArray<string> Files, SettingResolver Settings) : Invocation;
+    public sealed record Check(ImmutableArray<string> Files, bool AllWarnings, SettingResolver Settings) : Invocation;
 
     /// <summary>Run the tests in files or folders.</summary>
     /// <param name="Fuel">The instruction limit of each test; <see langword="null"/> for the default limit of a call.</param>

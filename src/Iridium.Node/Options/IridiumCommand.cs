@@ -102,6 +102,7 @@ public sealed class IridiumCommand
     private readonly Func<string, FileSettings> _open;
     private readonly RootCommand _root;
     private readonly Command _run;
+    private readonly Option<bool> _allWarnings = new(Programs.PackageWarnings.Option) { Description = "Print each warning in imported packages, instead of one line for each package" };
     private readonly Command _check;
     private readonly Command _test;
     private readonly Command _build;
@@ -137,6 +138,7 @@ public sealed class IridiumCommand
         foreach (Setting setting in RunSettings) _run.Options.Add(_options[setting]);
         _check = new Command("check", "Report the errors in programs without running them");
         _check.Arguments.Add(_files);
+        _check.Options.Add(_allWarnings);
         _check.Options.Add(_options[SettingTable.Output]);
         _test = new Command("test", "Run pytest-style or unittest-style tests from files, or from test_*.py in folders");
         _test.Arguments.Add(_tests);
@@ -236,7 +238,7 @@ public sealed class IridiumCommand
         if (parsed.CommandResult.Command == _storeToken) return new Invocation.CreateAdminToken(parsed.GetValue(_tokenName)!, settings);
         if (parsed.CommandResult.Command == _migrate) return new Invocation.MigrateStore(parsed.GetValue(_script), settings);
         if (parsed.CommandResult.Command == _check)
-            return new Invocation.Check([.. parsed.GetValue(_files)!], settings);
+            return new Invocation.Check([.. parsed.GetValue(_files)!], parsed.GetValue(_allWarnings), settings);
         if (parsed.CommandResult.Command == _test) return TestOf(parsed, settings);
         if (parsed.CommandResult.Command == _build)
             return new Invocation.Build(parsed.GetValue(_source)!, parsed.GetValue(_image), parsed.GetValue(_show));

@@ -21,7 +21,8 @@ internal sealed partial class CheckJson : JsonSerializerContext;
 
 /// <summary>Reports all errors in programs without running them: <c>iridium check rules</c>.</summary>
 /// <param name="json">Whether to write one JSON object per line instead of text.</param>
-internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool json)
+/// <param name="allWarnings">Whether the text has each warning in an imported package, as JSON always does.</param>
+internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool json, bool allWarnings = false)
 {
     // The messages contain many quotes, and are never embedded in HTML.
     private static readonly CheckJson _json = new(new JsonSerializerOptions(CheckJson.Default.Options)
@@ -37,6 +38,7 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
     {
         (string File, string Named)[] files = [.. from path in paths from file in FilesAt(path) select (file, path)];
         var reported = new HashSet<ProgramError>();
+        var packages = new PackageWarnings();
         foreach ((string file, string named) in files)
         {
             // Checked alone, a module could report imports that resolve within its program.
@@ -45,9 +47,10 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
             {
                 if (!reported.Add(File.Exists(error.File) ? error with { File = Path.GetFullPath(error.File) } : error)) continue;
                 if (json) output.WriteLine(JsonSerializer.Serialize(error, _json.ProgramError));
-                else foreach (ScreenLine line in ScreenLine.Lines(text)) output.WriteLine(line.Text);
+                else if (allWarnings || !packages.TryCount(error.Kind, error.File, named)) Print(text);
             }
         }
+        foreach (string line in packages.Summarize(paths)) Print(line);
         output.Flush();
         // Guarded lines and imported libraries are expected to have unsupported code, which may never run.
         int warnings = reported.Count(error => error.Kind == nameof(SourceErrorKind.UnsupportedWarning));
@@ -58,6 +61,11 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
         if (reported.Any(error => error.Kind == nameof(SourceErrorKind.ModuleNotFoundError)))
             errors.WriteLine("If a missing module is a host module of your application, run `iridium stubs` in the program's folder.");
         return found == 0 ? ExitCode.Ok : ExitCode.NotAProgram;
+    }
+
+    private void Print(string text)
+    {
+        foreach (ScreenLine line in ScreenLine.Lines(text)) output.WriteLine(line.Text);
     }
 
     /// <summary>

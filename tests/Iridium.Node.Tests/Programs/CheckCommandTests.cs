@@ -31,8 +31,28 @@ public sealed class CheckCommandTests : IDisposable
         Directory.CreateDirectory(Path.Combine(_folder.Path, "markup"));
         _folder.File("markup/__init__.py", "try: from ._speedups import escape\nexcept ImportError: escape = str\n");
         _folder.File("markup/_speedups.pyi", "def escape(text: str) -> str: ...\n");
-        new CheckCommand(_output, _errors, json: false).Run([_folder.File("page.py", "import markup\nmarkup.escape('<')\n")]);
+        new CheckCommand(_output, _errors, json: false, allWarnings: true).Run([_folder.File("page.py", "import markup\nmarkup.escape('<')\n")]);
         Assert.Contains("No module named 'markup._speedups'", _output.ToString());
+    }
+
+    [Fact]
+    public void Warnings_in_imported_packages_are_counted_except_in_json_and_in_the_named_package()
+    {
+        const string Guarded = "try: import ctypes\nexcept ImportError: ctypes = None\nprint(ctypes)\n";
+        Directory.CreateDirectory(Path.Combine(_folder.Path, "vendor"));
+        _folder.File("vendor/__init__.py", $"from . import part\n{Guarded}");
+        _folder.File("vendor/part.py", Guarded);
+        _folder.File("own.py", Guarded);
+        string main = _folder.File("main.py", "import own, vendor\nprint(own, vendor)\n");
+
+        new CheckCommand(_output, _errors, json: false).Run([main]);
+        Assert.Matches(@"^\S*own.py:1:.*\n.*\n.*\npackage vendor: 2 warnings.*\n`iridium check --all-warnings .*\n$", _output.ToString());
+        Assert.Equal("1 program, no errors, 3 warnings.\n", _errors.ToString());
+
+        new CheckCommand(_output, _errors, json: true).Run([main]);
+        Assert.Contains("part.py\",\"line\":1", _output.ToString());
+        new CheckCommand(_output, _errors, json: false).Run([Path.Combine(_folder.Path, "vendor")]);
+        Assert.Contains("part.py:1:", _output.ToString());
     }
 
     [Fact]
