@@ -132,7 +132,11 @@ public sealed record ProgramDescription
 /// <param name="Source">The text of that line.</param>
 /// <param name="WaitsFor">What it waits for, such as <c>Event approved</c> or <c>host function host.charge()</c>.</param>
 /// <param name="Until">When its <c>sleep</c>, <c>wait</c>, <c>wait_for</c> or <c>timeout</c> ends at the latest; <see langword="null"/> if none has a deadline.</param>
-public sealed record ProgramTask(string Name, string? Call, string Function, string File, int Line, string Source, string WaitsFor, DateTimeOffset? Until);
+public sealed record ProgramTask(string Name, string? Call, string Function, string File, int Line, string Source, string WaitsFor, DateTimeOffset? Until)
+{
+    /// <summary>Identifies it among the program's waiting tasks, whose names need not be unique; see <see cref="VariableQuery.TaskId"/>.</summary>
+    public string Id { get; init; } = "";
+}
 
 /// <summary>A failure that is kept with a program.</summary>
 /// <param name="Time">When it happened.</param>
@@ -212,6 +216,9 @@ public sealed record VariableQuery(string Path = "", int Offset = 0, int Count =
 {
     /// <summary>The largest page.</summary>
     public const int MaxCount = 10_000;
+
+    /// <summary>A <see cref="ProgramTask.Id"/>, to select the local variables of that task's calls, innermost first, in place of a module's or a frame's.</summary>
+    public string? TaskId { get; init; }
 }
 
 /// <summary>The result of a <see cref="VariableQuery"/>. It is empty if the path leads nowhere.</summary>

@@ -131,7 +131,7 @@ internal sealed class ProgramRuntime
     public ImmutableArray<ProgramTask> Tasks => _executor is { RunExit: null, Current: { Calls.Loop: { TaskCount: > 0 } loop } current }
         ? [.. new WaitingTasks(current.Machine, loop).Read(MaxDescribedTasks).Select(task => new ProgramTask(
             task.Name, _inbox.FindTask(task.Call) is { Sender: not 0 } call ? new CallId(_context.Id.Name, call.Key.ToString()).ToString() : null,
-            task.Function, task.File, task.Line, task.Source, task.WaitsFor, task.Deadline is { } due ? _log.Clock.ToWall(due) : null))]
+            task.Function, task.File, task.Line, task.Source, task.WaitsFor, task.Deadline is { } due ? _log.Clock.ToWall(due) : null) { Id = task.Id })]
         : [];
 
     public IEnumerable<ProgramTimer> Timers => _host.Schedule.Timers.Select(

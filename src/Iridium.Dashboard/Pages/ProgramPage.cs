@@ -29,7 +29,7 @@ internal static class ProgramPage
             // An operator must be able to delete or resume a program whose state cannot be read.
             problem = Problem(unreadable.Message);
         }
-        Html waiting = H($"{Each(state.Frames.Take(program.HasEnded ? 0 : 1), WaitingRow)}{Each(program.Tasks, TaskRow)}{Each(state.Timers.Take(10), timer => TimerRow(program, timer))}");
+        Html waiting = H($"{Each(state.Frames.Take(program.HasEnded ? 0 : 1), WaitingRow)}{Each(program.Tasks, task => TaskRow(visit, program, task))}{Each(state.Timers.Take(10), timer => TimerRow(program, timer))}");
         return Layout.Render(visit, program.Id.Name, "programs", H($"""
             <div class="title"><h1><span class="muted wide"><a class="muted" href="{visit.Link("programs")}">Programs</a> / </span>{program.Id.Name}</h1>{Status(program.Status)}
               <div class="row end grow">{await ProgramActions.ButtonsAsync(visit, program)}</div></div>
@@ -80,9 +80,10 @@ internal static class ProgramPage
     private static Html WaitingRow(ProgramFrame frame) =>
         H($"""<li><code class="grow clip">{LinesOf(frame.Source).ElementAtOrDefault(frame.Line - 1)?.Trim()}</code><span class="muted">{frame.File}:{frame.Line}</span></li>""");
 
-    private static Html TaskRow(ProgramTask task) => H($"""
-        <li>{Badge("Task", "")}<span class="grow"><code class="clip">{task.Source.Trim()}</code>
-          <span class="muted clip">{task.Function}(){When(task.Line > 0, $", {task.File}:{task.Line}")} · {task.WaitsFor}</span></span>{(task.Until is null ? None : Time(task.Until))}</li>
+    private static Html TaskRow(Visit visit, ProgramDescription program, ProgramTask task) => H($"""
+        <li class="task">{Badge("Task", "")}<span class="grow"><code class="clip">{task.Source.Trim()}</code>
+          <span class="muted clip">{task.Function}(){When(task.Line > 0, $", {task.File}:{task.Line}")} · {task.WaitsFor}</span></span>{(task.Until is null ? None : Time(task.Until))}
+          {(task.Line > 0 ? new VariablesView(visit, program, TaskId: task.Id).RenderClosed("Local variables") : None)}</li>
         """);
 
     private static Html TimerRow(ProgramDescription program, ProgramTimer timer) =>

@@ -22,6 +22,9 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
 
     private delegate (string Name, string Step, Value Value) Child();
 
+    /// <summary>The roots in place of a frame's variables; see <see cref="WaitingTasks.LocalsOf"/>.</summary>
+    public IEnumerable<(int Level, string Function, string Name, Value Value)>? TaskLocals { get; init; }
+
     /// <summary>Splits a path into its steps; null if it is not a path.</summary>
     public static string[]? Parse(string path)
     {
@@ -61,7 +64,8 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
     private Value Find(string[] steps, out long cost)
     {
         cost = steps.Length;
-        Value value = depth == 0 ? GlobalOf(machine.MainModuleNumber, steps[0]) : machine.LocalsOf(depth, HostMeter.Create()).Get(steps[0]);
+        Value value = TaskLocals is not null ? Peek(TaskLocals.FirstOrDefault(one => StepOf(one.Level, one.Name) == steps[0]).Value)
+            : depth == 0 ? GlobalOf(machine.MainModuleNumber, steps[0]) : machine.LocalsOf(depth, HostMeter.Create()).Get(steps[0]);
         foreach (string step in steps.AsSpan(1)) value = ChildOf(value, step, ref cost);
         return value;
     }
@@ -89,8 +93,15 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
         return ChildrenOf(parent).ElementAt((int)index)().Value;
     }
 
+    /// <summary>The variable of an outer call starts with its level, which no name can.</summary>
+    private static string StepOf(int level, string name) => level == 0 ? name : $"{level}_{name}";
+
+    private static Value Peek(Value variable) => GrowingString.Peek(variable, HostMeter.Create());
+
     private IEnumerable<Child> Roots()
     {
+        if (TaskLocals is not null)
+            return TaskLocals.Select(Child (one) => () => (one.Level == 0 ? one.Name : $"{one.Name} in {one.Function}()", StepOf(one.Level, one.Name), Peek(one.Value)));
         IEnumerable<(string Name, Value Value)> variables = depth == 0 ? DataOf(machine.MainModuleNumber) : Named(machine.LocalsOf(depth, HostMeter.Create()));
         return variables.Select(Child (one) => () => (one.Name, one.Name, one.Value));
     }

@@ -4,9 +4,10 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Exchange;
 
 /// <summary>A suspended task: its innermost line in the program's own code, and what that line waits for.</summary>
+/// <param name="Id">Its name, and its number among the waiting tasks of that name.</param>
 /// <param name="Call">The number of the async call whose task it is; 0 for a task that the program has created.</param>
 /// <param name="Deadline">When its sleep or timeout ends, in microseconds on the monotonic clock.</param>
-internal sealed record WaitingTask(string Name, long Call, string Function, string File, int Line, string Source, string WaitsFor, long? Deadline);
+internal sealed record WaitingTask(string Id, string Name, long Call, string Function, string File, int Line, string Source, string WaitsFor, long? Deadline);
 
 /// <summary>Describes the suspended tasks of a program without running or changing it.</summary>
 internal sealed class WaitingTasks(Machine machine, ProgramLoop loop)
@@ -18,18 +19,17 @@ internal sealed class WaitingTasks(Machine machine, ProgramLoop loop)
     private ValueMachine Values => machine.Values!;
 
     /// <summary>Returns the oldest tasks that wait for something.</summary>
-    public List<WaitingTask> Read(int maxCount)
-    {
-        List<WaitingTask> found = [];
-        if (loop.Instance?.GetAttribute("_tasks").Ref is not DictObject tasks) return found;
-        for (int index = tasks.Start; index < tasks.End && found.Count < maxCount; index++)
-        {
-            if (tasks.IsAt(index) && tasks.KeyAt(index).Ref is InstanceObject task && task.GetAttribute("_waits_for").Ref is InstanceObject future
-                && task.GetAttribute("_coro").Ref is GeneratorObject { IsCompleted: false, IsRunning: false } coroutine)
-                found.Add(Describe(task, coroutine, future));
-        }
-        return found;
-    }
+    public List<WaitingTask> Read(int maxCount) => [.. List().Take(maxCount).Select(one => Describe(one.Id, one.Task, one.Coroutine, one.Future))];
+
+    /// <summary>Returns the local variables of a task's calls in the program's own code, innermost first. A task that no longer waits has none.</summary>
+    /// <returns>The level is 0 for the innermost call. A value can be a growing string.</returns>
+    public IEnumerable<(int Level, string Function, string Name, Value Value)> LocalsOf(string id) =>
+        from task in List().Where(one => one.Id == id).Take(1)
+        from frame in FramesOf(task.Coroutine).Where(IsOwn).Reverse().Index()
+        from variable in frame.Item.Body.Code.Variables
+        let value = Local(frame.Item, variable.Register)
+        where value.IsBound && !variable.Name.StartsWith("__", StringComparison.Ordinal)
+        select (frame.Index, Shorten(frame.Item.Body.Code.Name), variable.Name, value);
 
     public static string Shorten(string text) => text.Length <= MaxText ? text : $"{text.AsSpan(0, MaxText)}…";
 
@@ -38,17 +38,41 @@ internal sealed class WaitingTasks(Machine machine, ProgramLoop loop)
     private static Value Local(GeneratorObject frame, string name)
     {
         foreach ((string variable, byte register) in frame.Body.Code.Variables)
-            if (variable == name) return frame.Registers[register] is { Ref: CellObject cell } ? cell.Content : frame.Registers[register];
+            if (variable == name) return Local(frame, register);
         return default;
     }
 
-    private WaitingTask Describe(InstanceObject task, GeneratorObject coroutine, InstanceObject future)
+    private static Value Local(GeneratorObject frame, byte register) => frame.Registers[register] is { Ref: CellObject cell } ? cell.Content : frame.Registers[register];
+
+    /// <summary>Returns a coroutine and those that it awaits, outermost first.</summary>
+    private static IEnumerable<GeneratorObject> FramesOf(GeneratorObject coroutine)
+    {
+        GeneratorObject? frame = coroutine;
+        for (int depth = 0; frame is { IsCompleted: false, IsRunning: false } && depth < MaxDepth; depth++, frame = frame.Awaited.Ref as GeneratorObject) yield return frame;
+    }
+
+    private bool IsOwn(GeneratorObject frame) => !Values.Program.Modules[frame.Body.Code.Module].IsLibrary;
+
+    private IEnumerable<(string Id, InstanceObject Task, GeneratorObject Coroutine, InstanceObject Future)> List()
+    {
+        if (loop.Instance?.GetAttribute("_tasks").Ref is not DictObject tasks) yield break;
+        Dictionary<string, int> namesakes = [];
+        for (int index = tasks.Start; index < tasks.End; index++)
+        {
+            if (!tasks.IsAt(index) || tasks.KeyAt(index).Ref is not InstanceObject task || task.GetAttribute("_waits_for").Ref is not InstanceObject future
+                || task.GetAttribute("_coro").Ref is not GeneratorObject { IsCompleted: false, IsRunning: false } coroutine) continue;
+            string name = NameOf(task);
+            int count = namesakes[name] = namesakes.GetValueOrDefault(name) + 1;
+            yield return ($"{name}#{count}", task, coroutine, future);
+        }
+    }
+
+    private WaitingTask Describe(string id, InstanceObject task, GeneratorObject coroutine, InstanceObject future)
     {
         (GeneratorObject? own, string? waitsFor, long? deadline) = (null, null, null);
-        GeneratorObject? frame = coroutine;
-        for (int depth = 0; frame is { IsCompleted: false, IsRunning: false } && depth < MaxDepth; depth++, frame = frame.Awaited.Ref as GeneratorObject)
+        foreach (GeneratorObject frame in FramesOf(coroutine))
         {
-            bool isOwn = !Values.Program.Modules[frame.Body.Code.Module].IsLibrary;
+            bool isOwn = IsOwn(frame);
             if (isOwn) (own, waitsFor) = (frame, null);
             else waitsFor ??= WaitOf(frame);
             if ((isOwn ? TimeoutOf(frame, task) : DeadlineOf(frame)) is { } due && !(deadline < due)) deadline = due;
@@ -58,7 +82,7 @@ internal sealed class WaitingTasks(Machine machine, ProgramLoop loop)
         ModuleCode? module = own is null ? null : Values.Program.SourceOf(own.Body.Code);
         int line = own?.Body.PositionOf(own.Instruction).Line ?? 0;
         return new WaitingTask(
-            NameOf(task), loop.IsTaskOfCall(task) ? ProgramLoop.CallOf(task) : 0, Shorten((own ?? coroutine).Body.Code.Name), module?.File ?? "", line,
+            id, NameOf(task), loop.IsTaskOfCall(task) ? ProgramLoop.CallOf(task) : 0, Shorten((own ?? coroutine).Body.Code.Name), module?.File ?? "", line,
             Shorten(module?.LineOf(line).Trim() ?? ""), Shorten(waitsFor), deadline);
     }
 

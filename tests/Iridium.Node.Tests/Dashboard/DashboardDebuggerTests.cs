@@ -87,6 +87,36 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
             await StepAsync("failure", "back", "previous", "previous", "next", "next", "step"));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_page_of_a_program_shows_the_local_variables_of_each_waiting_task(bool isDurable)
+    {
+        const string Source = """
+            import asyncio
+            async def _wait(lines):
+                await asyncio.Event().wait()
+            async def place(item):
+                asyncio.current_task().set_name("same")
+                await _wait([item])
+            """;
+        string name = isDurable ? "stored" : "memory";
+        await host.Acme.DeployAsync(name, host.Acme.Compile(Source, "locals.py"), new DeployOptions { IsDurable = isDurable });
+        IProgramHandle program = host.Acme.GetProgram(name);
+        foreach (string item in (string[])["tea", "jam"]) await program.SendAsync("place", [item]);
+        await program.QueryAsync<int>("1");
+        long fuel = (await program.DescribeAsync()).Fuel;
+
+        string link = LinksOf(await _http.GetStringAsync($"ops/ui/program?name={name}"))[1];
+        string locals = await GetAsync(link);
+        Assert.Matches(@"(?s)>lines<.*\['jam'\].*>item in place\(\)<.*'jam'", WebUtility.HtmlDecode(locals));
+        Assert.Contains("'jam'", WebUtility.HtmlDecode(await GetAsync(LinksOf(locals)[0])));
+        Assert.Equal(fuel, (await program.DescribeAsync()).Fuel);
+
+        static string[] LinksOf(string page) => [.. Regex.Matches(page, "data-source=\"(.*?)\"").Select(match => WebUtility.HtmlDecode(match.Groups[1].Value))];
+        Task<string> GetAsync(string relative) => _http.GetStringAsync(new Uri(new Uri(host.Address, "ops/ui/"), relative));
+    }
+
     [Fact]
     public async Task A_script_is_followed_through_the_input_at_which_it_was_upgraded()
     {
