@@ -77,4 +77,8 @@ public sealed record TenantUsage(long Programs, long Calls, long Fuel, long Stor
 /// <param name="Limits">The limits that were set.</param>
 /// <param name="Usage">The usage since the tenant was created.</param>
 /// <param name="IsSuspended">Whether the tenant is suspended.</param>
-public sealed record TenantDescription(string Name, TenantLimits Limits, TenantUsage Usage, bool IsSuspended);
+public sealed record TenantDescription(string Name, TenantLimits Limits, TenantUsage Usage, bool IsSuspended)
+{
+    /// <summary>The limits that apply, with this node's defaults for those that were not set. Here <see langword="null"/> means that the tenant has no limit.</summary>
+    public TenantLimits EffectiveLimits { get; init; } = new();
+}

@@ -166,6 +166,7 @@ public sealed partial class PythonProgram
 
     private async ValueTask Serve(HostCallRequest request, TimeSpan left, bool blocks, CancellationToken cancellationToken)
     {
+        if (_calls.AbortIfOutOfMemory(request) is { } exceeded) throw exceeded;
         HostResultData reply = HostResultData.None;
         switch (request)
         {

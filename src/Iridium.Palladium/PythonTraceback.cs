@@ -70,7 +70,13 @@ public static class PythonTraceback
 
     /// <summary>Returns the file and line that a Python program is at, or an empty string if there is none.</summary>
     public static string LocationOf(Machine machine) => machine.Values is not null && PythonLocation.Of(machine) is { } place
-        ? EscapeControls($"{place.File}:{place.Line}  {Truncate(place.Source.Trim())}\n") : "";
+        ? Location(place.File, place.Line, place.Source) : "";
+
+    /// <summary>Like <see cref="LocationOf(Machine)"/>, for the line that raised an exception.</summary>
+    internal static string LocationOf(ValueMachine values, ExceptionObject exception) =>
+        values.TraceOf(exception).LastOrDefault() is { } line ? Location(line.File, line.Position.Line, line.Source) : "";
+
+    private static string Location(string file, int line, string source) => EscapeControls($"{file}:{line}  {Truncate(source.Trim())}\n");
 
     /// <summary>
     /// Like <see cref="Of(Machine)"/>, but for a program that has not failed, returns its current line and variables.

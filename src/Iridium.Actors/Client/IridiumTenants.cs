@@ -79,6 +79,7 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
         Usage[] unrecorded = [.. (await context.BroadcastAsync(stored.Name, new GetUsage(), cancellationToken).ConfigureAwait(false)).Select(one => one.Response).OfType<Usage>()];
         return stored with
         {
+            EffectiveLimits = Tenant.EffectiveLimitsOf(stored.Name, stored.Limits, context.Options),
             Usage = stored.Usage with { Calls = stored.Usage.Calls + unrecorded.Sum(usage => usage.Calls), Fuel = stored.Usage.Fuel + unrecorded.Sum(usage => usage.Fuel) },
         };
     }

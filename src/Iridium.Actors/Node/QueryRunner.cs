@@ -95,7 +95,7 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ProgramId id, NodeServ
         }
         catch (LimitException exceeded)
         {
-            return new Failed(FailureKind.Limit, $"The query was aborted: it needs more than {runtime.Limits.Describe(exceeded.Limit)}.", exceeded.Limit);
+            return new LimitFailure(runtime.Limits, id.Tenant).Of("The query", exceeded).ToResponse();
         }
         // Only the copy is affected, so a reader cannot use this to fault the program.
         catch (HostFailureException failure)

@@ -7,13 +7,15 @@ namespace Iridium.Actors.Node;
 internal sealed class Tenant
 {
     private readonly IridiumOptions _options;
+    private TenantLimits _effective;
     private long _unrecordedCalls;
     private long _unrecordedFuel;
 
     public Tenant(string name, IridiumOptions options)
     {
         (Name, _options) = (name, options);
-        HostCalls = LimiterOf(options.Limits.MaxConcurrentHostCalls);
+        _effective = EffectiveLimitsOf(name, Limits, options);
+        HostCalls = NewLimiter();
         ProgramLimits = ProgramLimitsOf(Limits);
     }
 
@@ -25,7 +27,7 @@ internal sealed class Tenant
 
     public long StoredBytes { get; private set; }
 
-    public long MaxPrograms => Limits.MaxPrograms ?? (Name == ProgramId.DefaultTenant ? long.MaxValue : _options.Limits.MaxProgramsPerTenant);
+    public long MaxPrograms => _effective.MaxPrograms ?? long.MaxValue;
 
     /// <summary>The limits for each of its programs. The object is replaced when they change.</summary>
     public RecordedLimits ProgramLimits { get; private set; }
@@ -61,6 +63,15 @@ internal sealed class Tenant
 
     public SemaphoreSlim Loading { get; } = new(1);
 
+    /// <inheritdoc cref="TenantDescription.EffectiveLimits"/>
+    public static TenantLimits EffectiveLimitsOf(string name, TenantLimits limits, IridiumOptions options) => limits with
+    {
+        MaxPrograms = limits.MaxPrograms ?? (name == ProgramId.DefaultTenant ? null : options.Limits.MaxProgramsPerTenant),
+        MaxProgramMemoryBytes = (int)Math.Min(limits.MaxProgramMemoryBytes ?? options.Vm.MaxHeapBytes, limits.MaxMemoryBytes ?? long.MaxValue),
+        MaxFuelPerCall = limits.MaxFuelPerCall ?? options.Vm.MaxCallFuel,
+        MaxConcurrentHostCalls = limits.MaxConcurrentHostCalls ?? options.Limits.MaxConcurrentHostCalls,
+    };
+
     public void AddUnrecorded(long calls, long fuel)
     {
         if (calls != 0) Interlocked.Add(ref _unrecordedCalls, calls);
@@ -74,7 +85,8 @@ internal sealed class Tenant
         (TenantLimits limits, bool isSuspended) = (stored?.Limits ?? new TenantLimits(), stored?.IsSuspended ?? false);
         (IsStored, StoredBytes) = (stored is not null, stored?.Usage.StoredBytes ?? 0);
         if (limits == Limits && isSuspended == IsSuspended) return false;
-        if (limits.MaxConcurrentHostCalls != Limits.MaxConcurrentHostCalls) HostCalls = LimiterOf(limits.MaxConcurrentHostCalls ?? _options.Limits.MaxConcurrentHostCalls);
+        _effective = EffectiveLimitsOf(Name, limits, _options);
+        if (limits.MaxConcurrentHostCalls != Limits.MaxConcurrentHostCalls) HostCalls = NewLimiter();
         CallRate = limits.MaxCallsPerSecond is { } calls ? new TokenBucket(calls, calls) : null;
         FuelRate = limits.MaxFuelPerSecond is { } fuel ? new TokenBucket(fuel, fuel) : null;
         Memory.Limit = limits.MaxMemoryBytes ?? long.MaxValue;
@@ -82,13 +94,15 @@ internal sealed class Tenant
         return true;
     }
 
-    private static ConcurrencyLimiter LimiterOf(int permits) => new(new ConcurrencyLimiterOptions { PermitLimit = permits, QueueLimit = int.MaxValue });
+    private ConcurrencyLimiter NewLimiter() => new(new ConcurrencyLimiterOptions { PermitLimit = _effective.MaxConcurrentHostCalls!.Value, QueueLimit = int.MaxValue });
 
     private RecordedLimits ProgramLimitsOf(TenantLimits limits) => new()
     {
-        HeapBytes = (int)Math.Min(limits.MaxProgramMemoryBytes ?? _options.Vm.MaxHeapBytes, limits.MaxMemoryBytes ?? long.MaxValue),
+        HeapBytes = _effective.MaxProgramMemoryBytes!.Value,
+        HeapSource = _effective.MaxProgramMemoryBytes == limits.MaxMemoryBytes ? LimitSource.TenantMemory : limits.MaxProgramMemoryBytes is null ? LimitSource.Node : LimitSource.Tenant,
         StackSlots = _options.Vm.MaxStackSlots,
-        CallFuel = limits.MaxFuelPerCall ?? _options.Vm.MaxCallFuel,
+        CallFuel = _effective.MaxFuelPerCall!.Value,
+        FuelSource = limits.MaxFuelPerCall is null ? LimitSource.Node : LimitSource.Tenant,
         OutputBytes = _options.Vm.Output.Total,
         PayloadBytes = _options.Limits.MaxPayloadBytes,
         MaxTasks = _options.Limits.MaxTasks,

@@ -129,11 +129,7 @@ internal sealed class Executor : IExecutionState
         if (current.HasReturnedCoroutine) current.Begin(LoopStep.Adopt, _inbox.StartTask());
         if (Kind == ProgramKind.Service && current.TryFinish() is { } result)
         {
-            if (result.FailureKind == FailureKind.Limit && current.Calls!.WasUndone) _host.Undo(current);
-            _host.Confirm();
-            Service.Finish(current, result);
-            // Undoing a call takes time but no fuel, so the turn ends.
-            if (result.FailureKind == FailureKind.Limit) fuel = 0;
+            Finish(current, result, ref fuel);
             return true;
         }
         RunResult state = current.Machine.State;
@@ -141,7 +137,7 @@ internal sealed class Executor : IExecutionState
         if (current.Machine.PendingRequest is { } request)
         {
             fuel -= request.Kind == HostRequestKind.Function ? StepFuel : 1;
-            return TryReply(current, request);
+            return TryReply(current, request, ref fuel);
         }
         long slice = Kind == ProgramKind.Service ? Math.Clamp(current.CallFuelLeft, 1, fuel) : fuel;
         fuel -= Math.Max(1, engine.Run(current.Machine, slice, _output.Printed).FuelUsed);
@@ -163,7 +159,7 @@ internal sealed class Executor : IExecutionState
         ProgramMachine old = Current!;
         // A history's positions are amounts of fuel, and the states before and after the upgrade need different ones.
         var state = new MachineState { IsRunning = old.IsRunning, Fuel = old.Fuel + 1, HostCalls = hostCalls };
-        Current = new ProgramMachine(machine, _id, Limits, _context.Host, old.Module, state);
+        Current = new ProgramMachine(machine, _id, Limits, _context.Id.Tenant, _context.Host, old.Module, state);
         (_identity, _random.Position) = (new Identity(_identity) { Template = _context.Template.Hash }, randomNumbers);
         _arguments = [_context.Template.File, .. _context.Template.Arguments];
         Service.RequireSnapshot();
@@ -194,7 +190,7 @@ internal sealed class Executor : IExecutionState
     public int Evaluate(Machine machine, IReadOnlyList<string> arguments)
     {
         var state = new MachineState { IsRunning = true, Fuel = Fuel, HostCalls = Current?.HostCalls ?? 0 };
-        (Current, RunExit, _arguments) = (new ProgramMachine(machine, _id, Limits, _context.Host, "", state), null, arguments);
+        (Current, RunExit, _arguments) = (new ProgramMachine(machine, _id, Limits, _context.Id.Tenant, _context.Host, "", state), null, arguments);
         _input.Reset();
         Run++;
         StartedRun();
@@ -219,7 +215,7 @@ internal sealed class Executor : IExecutionState
         _host.Cancel();
         _host.Operations.Undo(0);
         if (exit.Status != (int)ProgramStatus.Terminated) _log.Step(BitConverter.GetBytes(Current!.Machine.State.Code), Fuel);
-        if (exit.Status == (int)ProgramStatus.Failed && Kind == ProgramKind.Script) Failures.ReportCrash(Current!.Machine);
+        if (exit.Status == (int)ProgramStatus.Failed && Kind == ProgramKind.Script) Failures.ReportCrash(Current!.Machine, new LimitFailure(Limits, _context.Id.Tenant));
         // The timers of a script that completes still fire, and so do a prompt's.
         bool keepsTimers = Kind == ProgramKind.Interactive ? !_isClosed : Kind == ProgramKind.Script && exit is { Status: (int)ProgramStatus.Completed, RestartDue: 0 };
         while (!keepsTimers && _host.Schedule.NextTimer is { } timer) _inbox.Complete(_host.Schedule.RemoveTimer(timer.Number)!.Call, EndedResult(), exit.At);
@@ -255,8 +251,16 @@ internal sealed class Executor : IExecutionState
 
     private ProgramMachine Load(MachineState state) => Load(state, Limits);
 
-    private ProgramMachine Load(MachineState state, RecordedLimits limits) =>
-        ProgramMachine.Load(_context.Template, _context.Image!, _id, limits, _context.Host, state);
+    private ProgramMachine Load(MachineState state, RecordedLimits limits) => ProgramMachine.Load(_context, _id, limits, state);
+
+    private void Finish(ProgramMachine current, CallResult result, ref long fuel)
+    {
+        if (result.FailureKind == FailureKind.Limit && current.Calls!.WasUndone) _host.Undo(current);
+        _host.Confirm();
+        Service.Finish(current, result);
+        // Undoing a call takes time but no fuel, so the turn ends.
+        if (result.FailureKind == FailureKind.Limit) fuel = 0;
+    }
 
     private bool TryContinueService(ProgramMachine current)
     {
@@ -281,13 +285,13 @@ internal sealed class Executor : IExecutionState
         catch (InvalidDataException)
         {
             // The heap is already larger than the new limit, so it keeps the old one.
-            Current = Load(state, limits = new RecordedLimits(limits) { HeapBytes = Limits.HeapBytes });
+            Current = Load(state, limits = new RecordedLimits(limits) { HeapBytes = Limits.HeapBytes, HeapSource = Limits.HeapSource });
         }
         _identity = new Identity(_identity) { Limits = limits };
         Service.RequireSnapshot();
     }
 
-    private bool TryReply(ProgramMachine current, HostRequest request)
+    private bool TryReply(ProgramMachine current, HostRequest request, ref long fuel)
     {
         switch (request.Kind)
         {
@@ -295,6 +299,11 @@ internal sealed class Executor : IExecutionState
                 _output.Flush(_log.Clock.Now);
                 HostCallRequest call = current.Calls!.ReadHostCall(_context.Id.Tenant, Limits.PayloadBytes);
                 if (call is not (LoopRequest.Returned or LoopRequest.Failed)) return _host.TryStart(current, call, Limits);
+                if (current.AbortIfOutOfMemory(call) is { } aborted)
+                {
+                    Finish(current, aborted, ref fuel);
+                    return true;
+                }
                 Service.EndTask(current, call);
                 current.Calls.CompleteHostCall(HostResultData.None);
                 return true;

@@ -31,12 +31,17 @@ internal sealed class FailureLog(EventLog log, ProgramOutput output, long count)
     }
 
     /// <summary>Reports the end of a script that has failed.</summary>
-    public void ReportCrash(Machine machine)
+    public void ReportCrash(Machine machine, LimitFailure limits)
     {
         if (machine.State.Stop == Stop.Raised)
         {
             string message = PythonTraceback.MessageOf(machine);
             Report("", message.Split(':')[0], message, PythonTraceback.Of(machine)!);
+        }
+        else if (machine is { Values: not null, State.Fault: Fault.HeapLimit or Fault.OutputLimit or Fault.WorkLimit })
+        {
+            string message = limits.MessageOf("The script", machine.State.Fault);
+            Report("", "Crash", message, $"{PythonTraceback.LocationOf(machine)}{message}\n");
         }
         else Report("", "Crash", $"The program {machine.State.ToText()}.", PythonTraceback.Of(machine) ?? "");
     }

@@ -67,15 +67,6 @@ internal sealed partial class Engine
 
 internal sealed partial class RecordedLimits
 {
-    /// <summary>Returns a limit with its unit and its setting.</summary>
-    /// <param name="limit">A <see cref="LimitException.Limit"/>.</param>
-    public string Describe(string limit) => limit switch
-    {
-        nameof(Palladium.Limits.Memory) => $"{HeapBytes:N0} bytes of memory (iridium.vm.max-heap-bytes, or the tenant's limit)",
-        nameof(Palladium.Limits.Output) => $"{OutputBytes:N0} bytes of output (iridium.vm.output.total)",
-        _ => $"{CallFuel:N0} fuel (iridium.vm.max-call-fuel, or the tenant's limit)",
-    };
-
     /// <summary>What a stored 0 stands for. Recorded limits must keep their meaning, so these never change.</summary>
     public const int DefaultTasks = 20_000, DefaultTimers = 20_000, DefaultHostCalls = 10_000;
 

@@ -20,6 +20,7 @@ internal sealed class ProgramMachine
     private const long MaxUnmeasuredWorkflow = 2 * MinMeasureInterval;
 
     private readonly RecordedLimits _limits;
+    private readonly string _tenant;
     private readonly long _fuelOffset;
     private long _callBegan;
     private long _liveBytes;
@@ -34,9 +35,9 @@ internal sealed class ProgramMachine
 
     /// <summary>Wraps a machine that is new, restored or prepared by a prompt.</summary>
     /// <param name="state">Its <see cref="MachineState.Machine"/> is not read.</param>
-    public ProgramMachine(Machine machine, Guid id, RecordedLimits limits, HostFunctions? host, string module, MachineState state)
+    public ProgramMachine(Machine machine, Guid id, RecordedLimits limits, string tenant, HostFunctions? host, string module, MachineState state)
     {
-        (Machine, Module, _limits, _fuelOffset) = (machine, module, limits, state.Fuel - machine.FuelUsed);
+        (Machine, Module, _limits, _tenant, _fuelOffset) = (machine, module, limits, tenant, state.Fuel - machine.FuelUsed);
         (IsRunning, Function, _callBegan) = (state.IsRunning, state.HasFunction ? state.Function : null, state.CallBegan);
         if (machine.Values is null) return;
         Calls = new ProgramCalls(machine, Limits.Default, Naming.Default, host) { Program = id };
@@ -85,8 +86,9 @@ internal sealed class ProgramMachine
 
     /// <summary>Creates a machine at the start of its top-level code, or restores one.</summary>
     /// <exception cref="InvalidDataException">The snapshot does not fit the image, the limits or this engine.</exception>
-    public static ProgramMachine Load(Template template, VerifiedImage image, Guid id, RecordedLimits limits, HostFunctions? host, MachineState state)
+    public static ProgramMachine Load(ProgramContext context, Guid id, RecordedLimits limits, MachineState state)
     {
+        (Template template, VerifiedImage image, string tenant, HostFunctions? host) = (context.Template, context.Image!, context.Id.Tenant, context.Host);
         bool isEndless = template is { IsDurable: true, ProgramKind: ProgramKind.Script };
         var machineLimits = new Vm.Isa.Limits
         {
@@ -95,9 +97,9 @@ internal sealed class ProgramMachine
         if (!state.Machine.IsEmpty)
         {
             RestoreResult restored = Snapshot.Restore(state.Machine.Span, image, machineLimits);
-            return new ProgramMachine(restored.Machine ?? throw new InvalidDataException(restored.ToText()), id, limits, host, template.Module, state);
+            return new ProgramMachine(restored.Machine ?? throw new InvalidDataException(restored.ToText()), id, limits, tenant, host, template.Module, state);
         }
-        var created = new ProgramMachine(new Machine(image, machineLimits) { Id = id }, id, limits, host, template.Module, state) { IsRunning = true };
+        var created = new ProgramMachine(new Machine(image, machineLimits) { Id = id }, id, limits, tenant, host, template.Module, state) { IsRunning = true };
         if (template.ProgramKind == ProgramKind.Service) created.Calls!.StartAt(template.Module, Path.GetFileNameWithoutExtension(template.File));
         return created;
     }
@@ -159,6 +161,9 @@ internal sealed class ProgramMachine
         IsRunning = false;
         return Function is null || Step != LoopStep.None ? new CallResult() : ResultOf(Function, task: null);
     }
+
+    /// <inheritdoc cref="ProgramCalls.AbortIfOutOfMemory"/>
+    public CallResult? AbortIfOutOfMemory(HostCallRequest request) => Calls!.AbortIfOutOfMemory(request) is { } exceeded ? Failed(exceeded) : null;
 
     /// <summary>Serializes what a function has returned.</summary>
     /// <param name="task">Null for a plain call.</param>
@@ -242,9 +247,7 @@ internal sealed class ProgramMachine
             if (Function is not null) Calls!.Abandon();
             return CallResult.Failed(FailureKind.Raised, uncaught.Message, uncaught.Type, uncaught.Traceback);
         }
-        string limit = ((LimitException)failure).Limit;
-        string exceeded = _limits.Describe(limit);
-        return CallResult.Failed(
-            FailureKind.Limit, $"{Function switch { null => "The top-level code", "" => "The event loop", _ => $"{Function}()" }} was aborted: it needs more than {exceeded}.", limit);
+        string subject = Function switch { null => "The top-level code", "" => "The event loop", _ => $"{Function}()" };
+        return new LimitFailure(_limits, _tenant).Of(subject, (LimitException)failure);
     }
 }

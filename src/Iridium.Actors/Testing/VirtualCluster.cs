@@ -84,6 +84,7 @@ internal sealed class VirtualCluster(VerifiedImage image, Limits limits, DateTim
         var template = new Template { File = $"{module}.py", Module = module, Kind = (int)ProgramKind.Service, Deployment = module, Version = 1 };
         var recorded = new RecordedLimits
         {
+            HeapSource = LimitSource.Test, FuelSource = LimitSource.Test,
             HeapBytes = _options.Vm.MaxHeapBytes, StackSlots = Vm.Isa.Limits.Default.StackSlots, CallFuel = limits.Fuel, OutputBytes = int.MaxValue,
             PayloadBytes = _options.Limits.MaxPayloadBytes, CallTimeout = (long)_options.Limits.CallTimeout.TotalMilliseconds,
         };

@@ -90,7 +90,7 @@ internal sealed class ApiProblem(int status, string code, string detail) : Excep
         ProgramFaultedException => new(409, "program-faulted", failure.Message),
         PayloadTooLargeException => TooLarge(failure.Message),
         UncaughtException raised => Failed(raised.Type, raised.Message, showsState ? raised.Traceback : null),
-        LimitException limit => Failed($"{limit.Limit}Limit", limit.Message, null),
+        LimitException limit => Failed($"{limit.Limit}Limit", limit.Message, showsState ? limit.Traceback : null),
         InvalidResultException => Failed("TypeError", $"The result cannot be converted to JSON. {failure.Message}", null),
         PythonException => Failed(failure.GetType().Name, failure.Message, null),
         QuotaExceededException quota => new(429, "quota-exceeded", failure.Message) { RetryAfter = quota.RetryAfter ?? TimeSpan.FromMinutes(1) },

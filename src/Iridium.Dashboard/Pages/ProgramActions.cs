@@ -83,7 +83,7 @@ internal static class ProgramActions
         {
             return H($"""<div class="notice">The call has not returned yet, and continues. The timeline will show its result.</div>{link}""");
         }
-        catch (UncaughtException raised) when ((visit.Caller.Roles & (IridiumRoles.Read | IridiumRoles.Admin)) == 0)
+        catch (PythonException raised) when (raised is UncaughtException or LimitException && (visit.Caller.Roles & (IridiumRoles.Read | IridiumRoles.Admin)) == 0)
         {
             // A traceback shows source code and variables.
             throw new BadHttpRequestException(raised.Message, StatusCodes.Status422UnprocessableEntity);

@@ -104,5 +104,5 @@ internal sealed class Pipeline(IServiceProvider services, IridiumDashboardOption
         OperationCanceledException => "The request did not complete in time. A change may still take effect.",
         ArgumentException => failure.Message.Split(" (Parameter '")[0],
         _ => failure.Message,
-    }, (failure as UncaughtException)?.Traceback);
+    }, (failure as UncaughtException)?.Traceback ?? (failure as LimitException)?.Traceback);
 }

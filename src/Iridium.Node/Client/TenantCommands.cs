@@ -53,9 +53,12 @@ internal static class TenantCommands
             foreach (string change in changes) Apply(limits, change);
             await session.Api.SendAsync(HttpMethod.Put, $"{path}/limits", limits.ToJsonString());
         }
-        JsonElement current = (await session.Api.GetAsync(path)).Field("limits");
-        session.Print(current, string.Join('\n', current.EnumerateObject().Select(
-            limit => $"{JsonNamingPolicy.KebabCaseLower.ConvertName(limit.Name)}={current.TextOrNull(limit.Name) ?? "default"}")));
+        JsonElement tenant = await session.Api.GetAsync(path), current = tenant.Field("limits");
+        session.Print(current, string.Join('\n', current.EnumerateObject().Select(limit =>
+        {
+            (string set, string effective) = (current.TextOrNull(limit.Name) ?? "default", tenant.Field("effectiveLimits").TextOrNull(limit.Name) ?? "no limit");
+            return $"{JsonNamingPolicy.KebabCaseLower.ConvertName(limit.Name)}={set}{(effective == set ? "" : $" ({effective})")}";
+        })));
     }
 
     private static async Task<JsonObject> ReadLimitsAsync(ClientSession session, string path)

@@ -55,7 +55,7 @@ internal abstract record LoopRequest : HostCallRequest
     /// <summary>An async call, or a background task that nothing awaits, has raised an exception.</summary>
     /// <param name="CallNumber">0 for a background task.</param>
     /// <param name="Function">The name of a background task's coroutine.</param>
-    public sealed record Failed(long CallNumber, string Function, UncaughtException Failure) : LoopRequest;
+    public sealed record Failed(long CallNumber, string Function, ExceptionObject Error, UncaughtException Failure) : LoopRequest;
 
     /// <param name="what">The request's name without <see cref="TasksModule.Prefix"/>.</param>
     /// <param name="maxBytes">The limit for the arguments of a call to another program; null if the host has no others, and needs no arguments.</param>
@@ -76,7 +76,7 @@ internal abstract record LoopRequest : HostCallRequest
                 ("limit", [var name]) => new ReadLimit(name.String == "tasks"),
                 ("returned", [var call, var result]) => new Returned(call.Bits, result),
                 ("failed", [var call, { String: { } function }, { Ref: ExceptionObject error }, var messages]) =>
-                    new Failed(call.Bits, function.Length > 200 ? function[..200] : function, describe(error, messages)),
+                    new Failed(call.Bits, function.Length > 200 ? function[..200] : function, error, describe(error, messages)),
                 // A hand-made image can ask in ways that the library never does.
                 _ => new Invalid(HostResultData.Error(ProgramsModule.HostError.Name, "the event loop made an invalid request")),
             };

@@ -391,10 +391,17 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     public PythonException Failure()
     {
         // A request for far too much memory raises a MemoryError, which counts as the limit if it is not caught.
-        if (Values.Uncaught!.IsMemoryLimit) return Abort(Fault.HeapLimit);
+        if (Values.Uncaught!.IsMemoryLimit) return AbortFor(Values.Uncaught);
         string text = PythonTraceback.MessageOf(machine);
         return new UncaughtException(Values.Uncaught.Class.Name, text, PythonTraceback.Of(machine)!, Host.CauseOf(Values.Uncaught));
     }
+
+    /// <summary>Treats an async call's uncaught MemoryError as <see cref="Failure"/> treats a plain call's: the step is aborted and undone.</summary>
+    /// <returns>Null if the request reports anything else.</returns>
+    public LimitException? AbortIfOutOfMemory(HostCallRequest request) =>
+        Step is LoopStep.Adopt or LoopStep.Run && request is LoopRequest.Failed { CallNumber: not 0, Error: { IsMemoryLimit: true } error } ? AbortFor(error) : null;
+
+    private LimitException AbortFor(ExceptionObject memoryError) => AbortAt(Fault.HeapLimit, PythonTraceback.LocationOf(Values, memoryError));
 
     /// <summary>Drops the current call without running its handlers.</summary>
     public void Abandon()
@@ -410,12 +417,14 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     /// <summary>Aborts a call that exceeded a limit. A call that filled the memory is undone, so that later calls have room.</summary>
     /// <param name="fault">The machine's limit that was exceeded; None for fuel.</param>
     /// <remarks>So is a step of the event loop, and a plain call that was running the loop, which would otherwise be left inconsistent.</remarks>
-    public LimitException Abort(Fault fault)
+    public LimitException Abort(Fault fault) => AbortAt(fault, PythonTraceback.LocationOf(machine));
+
+    private LimitException AbortAt(Fault fault, string location)
     {
         WasUndone = (fault == Fault.HeapLimit || Step != LoopStep.None || Loop.IsExecuting) && _undo is { CanUndo: true };
         Abandon();
         if (WasUndone) RollBack();
-        return LimitFor(fault);
+        return LimitFor(fault, location);
     }
 
     /// <summary>Restores the program as it was before its latest call. Top-level code cannot be undone.</summary>
@@ -431,14 +440,15 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         if (!machine.State.Ended) Abandon();
     }
 
-    public LimitException LimitFor(Fault fault)
+    public LimitException LimitFor(Fault fault, string location = "")
     {
-        return fault switch
+        (string limit, string message) = fault switch
         {
-            Fault.HeapLimit => new LimitException(nameof(Limits.Memory), $"The program needs more than {limits.Memory} bytes of memory: see Limits.Memory."),
-            Fault.OutputLimit => new LimitException(nameof(Limits.Output), $"The program prints more than {limits.Output} bytes: see Limits.Output."),
-            _ => new LimitException(nameof(Limits.Fuel), $"The program was ended after {limits.Fuel} instructions: see Limits.Fuel."),
+            Fault.HeapLimit => (nameof(Limits.Memory), $"The program needs more than {limits.Memory} bytes of memory: see Limits.Memory."),
+            Fault.OutputLimit => (nameof(Limits.Output), $"The program prints more than {limits.Output} bytes: see Limits.Output."),
+            _ => (nameof(Limits.Fuel), $"The program was ended after {limits.Fuel} instructions: see Limits.Fuel."),
         };
+        return new LimitException(limit, message) { Fault = fault, Location = location };
     }
 
     private MissingFunctionException Missing(string function, Value found)

@@ -83,7 +83,12 @@ public sealed class TenantTests : IDisposable
 
         await node.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxPrograms = 1, MaxFuelPerCall = 100_000 });
         await RejectedAsync(() => node.Client.ForTenant("acme").GetProgram("counter", "second").Call("add", 1), "MaxPrograms");
-        Assert.Equal("Fuel", (await Assert.ThrowsAsync<LimitException>(() => counter.Call("work"))).Limit);
+        LimitException exceeded = await Assert.ThrowsAsync<LimitException>(() => counter.Call("work"));
+        Assert.Equal("Fuel", exceeded.Limit);
+        Assert.Equal(
+            "work() was aborted: it needs more than 100,000 fuel (the tenant's max-fuel-per-call). Make it do less, or raise the limit with `iridium tenants limits acme max-fuel-per-call=N`.",
+            exceeded.Message);
+        Assert.Matches(@"^counter\.py:\d+  def work\(\).*\nwork\(\) was aborted", exceeded.Traceback);
 
         await node.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxProgramMemoryBytes = 1 << 20 });
         Assert.Equal("Memory", (await Assert.ThrowsAsync<LimitException>(() => counter.Call("grow"))).Limit);

@@ -110,6 +110,7 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
         (await node.RunAsync("call", "theirs", "add", "1")).Failed();
         Assert.Contains("max-programs=1\n", (await node.RunAsync("tenants", "limits", "acme", "max-programs=1")).Succeeded());
         Assert.Contains("max-programs=1\n", (await node.RunAsync("tenants", "limits", "acme", "max-calls-per-second=1000")).Succeeded());
+        Assert.Contains("max-stored-bytes=default (no limit)\nmax-program-memory-bytes=default (67108864)\n", (await node.RunAsync("tenants", "limits", "acme")).Succeeded());
         (await node.RunAsync("call", "theirs/1", "add", "1", "--tenant", "acme")).Succeeded();
         (await node.RunAsync("call", "theirs/2", "add", "1", "--tenant", "acme")).Failed();
         Assert.Matches(@"acme +active +1 ", (await node.RunAsync("tenants")).Succeeded());

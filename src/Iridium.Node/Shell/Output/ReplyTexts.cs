@@ -55,6 +55,7 @@ internal static partial class ReplyTexts
     public static string MessageOf(Exception error) => error switch
     {
         UncaughtException { Traceback.Length: > 0 } uncaught => uncaught.Traceback.TrimEnd(),
+        LimitException { Traceback.Length: > 0 } exceeded => exceeded.Traceback.TrimEnd(),
         ArgumentException => ParameterName.Replace(error.Message, ""),
         _ => error.Message,
     };
