@@ -61,7 +61,8 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
         Add(PlanItemKind.Changed, report.Changed);
         Add(PlanItemKind.New, report.Added.Except(report.Migrations.Select(name => $"{name}()")));
         Add(PlanItemKind.Removed, report.Removed);
-        Add(PlanItemKind.Kept, report.Kept);
+        // Most variables of imported modules are the internals of libraries.
+        Add(PlanItemKind.Kept, report.Kept.Select(name => name.Contains('.') ? $"{name.Split('.')[0]}.*" : name).Distinct());
         Add(PlanItemKind.Migration, report.Migrations.Select(name => $"{name}()"));
         Add(PlanItemKind.Warning, report.Warnings);
         foreach (WaitingCode place in report.OldCode.Distinct()) _waiting[place] = _waiting.GetValueOrDefault(place) + 1;

@@ -18,11 +18,12 @@ internal sealed class CallReplay
     private int _position;
     private int _current = -1;
 
-    /// <param name="baseline">The finished replay on the old code; null if this is it.</param>
+    /// <param name="baseline">The finished replay on the old code; null if this is it. Only the latest replay that was given it can be compared.</param>
     /// <param name="drain">Runs the copy until it waits.</param>
     public CallReplay(ProgramRuntime runtime, ProgramEvent[] events, CallReplay? baseline, Action<ProgramRuntime, DateTimeOffset> drain)
     {
         (Runtime, _events, _baseline, _drain) = (runtime, events, baseline, drain);
+        foreach (Exchange exchange in baseline?._exchanges ?? []) exchange.Match = null;
         Now = StartOf(events);
         runtime.Activate(Now);
     }
@@ -41,7 +42,7 @@ internal sealed class CallReplay
     /// <summary>A call to a host function or another program.</summary>
     /// <param name="Input">The index of the input that caused it.</param>
     /// <param name="Number">Its number among the host calls.</param>
-    private sealed record Exchange(int Input, string Name, string Text, uint Checksum, long Number, ProgramEffect Effect)
+    private sealed record Exchange(int Input, string Name, string Text, byte[] Arguments, uint Checksum, long Number, ProgramEffect Effect)
     {
         public Exchange? Match { get; set; }
 
@@ -58,6 +59,8 @@ internal sealed class CallReplay
     public DateTimeOffset Now { get; private set; }
 
     private DataPreview Preview => new(Runtime.Execution.Current!.Machine);
+
+    private DataDifference Difference => new(Runtime.Execution.Current!.Machine.Values!);
 
     public static DateTimeOffset StartOf(ProgramEvent[] events) => events.Select(TimeOf).FirstOrDefault(time => time is not null) ?? DateTimeOffset.UnixEpoch;
 
@@ -76,15 +79,15 @@ internal sealed class CallReplay
         }
     }
 
-    /// <summary>Returns how many calls both versions ran, and the first difference of each.</summary>
-    public (int Calls, List<ReplayDifference> Differences) Compare(string program)
+    /// <summary>Returns how many calls both versions ran, and the first difference of each, with the call's index.</summary>
+    public (int Calls, List<(int Call, ReplayDifference Difference)> Differences) Compare(string program)
     {
-        (int calls, List<ReplayDifference> differences) = (0, []);
+        (int calls, List<(int, ReplayDifference)> differences) = (0, []);
         // Tasks that were waiting at the start can make calls before any input does.
-        if (DifferenceOfCalls(-1) is { } early) (calls, differences) = (1, [new ReplayDifference(program, "a waiting task", early)]);
+        if (DifferenceOfCalls(-1) is { } early) (calls, differences) = (1, [(-1, new ReplayDifference(program, "a waiting task", early))]);
         for (int index = 0; index < _inputs.Count && !_inputs[index].IsSkipped; index++, calls++)
         {
-            if (DifferenceOf(index) is { } description) differences.Add(new ReplayDifference(program, _baseline!._inputs[index].Label, description));
+            if (DifferenceOf(index) is { } description) differences.Add((index, new ReplayDifference(program, _baseline!._inputs[index].Label, description)));
         }
         return (calls, differences);
     }
@@ -108,7 +111,9 @@ internal sealed class CallReplay
         foreach (Exchange made in _exchanges.Where(exchange => exchange.Input == index))
         {
             if (made.Match is null) return $"calls {made.Text}, which it did not";
-            if (made.Match.Checksum != made.Checksum) return $"calls {made.Text}, was {made.Match.Text}";
+            if (made.Match.Checksum == made.Checksum) continue;
+            return made.Text != made.Match.Text ? $"calls {made.Text}, was {made.Match.Text}"
+                : $"calls {made.Name}() differently: {Difference.OfArguments(made.Match.Arguments, made.Arguments)}";
         }
         return _baseline!._exchanges.Find(exchange => exchange.Input == index && exchange.Match is null) is { } dropped ? $"no longer calls {dropped.Text}" : null;
     }
@@ -119,8 +124,15 @@ internal sealed class CallReplay
         (Input was, Input now) = (_baseline!._inputs[index], _inputs[index]);
         // A timer has no caller, so only its failure is a response.
         string none = was.Label.StartsWith("timer ", StringComparison.Ordinal) ? "no error" : "still waiting";
-        return AreSame(was.Response, now.Response) ? null
-            : was.Result == now.Result ? $"{was.Result} differs in a part that is not shown" : $"{was.Result ?? none} -> {now.Result ?? none}";
+        // Previews are shortened, so they can look alike, or differ only in where they were cut.
+        return AreSame(was.Response, now.Response) ? null : (was.Response, now.Response) switch
+        {
+            (Returned left, Returned right) when was.Result == now.Result || IsShortened(was.Result) && IsShortened(now.Result) => Difference.Of("result", left.Value, right.Value),
+            (Failed left, Failed right) when was.Result == now.Result => Difference.Of("message", left.Message, right.Message),
+            _ => $"{was.Result ?? none} -> {now.Result ?? none}",
+        };
+
+        static bool IsShortened(string? preview) => preview!.Contains("...", StringComparison.Ordinal);
     }
 
     private void Begin(string label)
@@ -198,7 +210,7 @@ internal sealed class CallReplay
 
     private void Add(string name, string text, byte[] arguments, long number, ProgramEffect effect)
     {
-        var made = new Exchange(_current, name, text, System.IO.Hashing.Crc32.HashToUInt32(arguments), number, effect);
+        var made = new Exchange(_current, name, text, arguments, System.IO.Hashing.Crc32.HashToUInt32(arguments), number, effect);
         _exchanges.Add(made);
         // The same request in the same call is the best match, and another request to the same function the next best.
         made.Match = _baseline?._exchanges.Where(other => other.Match is null && other.Name == name && (other.Input == _current || other.Checksum == made.Checksum))

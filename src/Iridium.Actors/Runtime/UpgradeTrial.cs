@@ -33,7 +33,7 @@ internal sealed class UpgradeTrial(ProgramContext context, UpgradeOffer offer, I
         }
         copy.Activate(now);
         if (isInCall) copy.Upgrades.ClearInheritedCall();
-        UpgradeOutcome? outcome = Upgrade(copy);
+        UpgradeOutcome? outcome = Upgrade(copy, offer, now);
         _upgraded = isInCall ? null : copy.Execution.Current!.Machine;
         return outcome;
     }
@@ -84,12 +84,25 @@ internal sealed class UpgradeTrial(ProgramContext context, UpgradeOffer offer, I
     {
         var before = new CallReplay(ProgramRuntime.Recover(context, start, 0, [], 0), events, null, Drain);
         before.Run();
+        (int calls, List<(int Call, ReplayDifference Difference)> differences) = CompareUpgraded(offer, start, events, before);
+        if (differences.Count > 0)
+        {
+            // Any upgrade changes the heap, and so the point at which a limit is reached. A difference that unchanged code has too says nothing about the new code.
+            var unchanged = new ProgramVersion(new Template(context.Template) { Version = offer.Version, Prunes = false }, context.Image!);
+            differences.RemoveAll(CompareUpgraded(offer with { Target = unchanged }, start, events, before).Differences.Contains);
+        }
+        return (calls, [.. differences.Select(one => one.Difference)]);
+    }
+
+    private (int Calls, List<(int Call, ReplayDifference Difference)> Differences) CompareUpgraded(UpgradeOffer target, byte[] start, ProgramEvent[] events, CallReplay before)
+    {
         var after = new CallReplay(ProgramRuntime.Recover(context, start, 0, [], 0), events, before, Drain);
         // An earlier state can reject an upgrade that the present one accepts.
-        if (Upgrade(after.Runtime, after.Now) is not { Rejection: null }) return (0, []);
+        if (Upgrade(after.Runtime, target, after.Now) is not { Rejection: null }) return (0, []);
         after.Runtime.SetRandomPosition(ProgramSnapshot.Parser.ParseFrom(start).RandomNumbers);
         after.Run();
-        if (_upgraded is not null && after.Runtime.Execution.Current is { IsRunning: false } replayed) Warnings = StateShape.Compare(_upgraded.Values!, replayed.Machine.Values!);
+        if (ReferenceEquals(target, offer) && _upgraded is not null && after.Runtime.Execution.Current is { IsRunning: false } replayed)
+            Warnings = StateShape.Compare(_upgraded.Values!, replayed.Machine.Values!);
         return after.Compare(context.Id.Name);
     }
 
@@ -100,10 +113,10 @@ internal sealed class UpgradeTrial(ProgramContext context, UpgradeOffer offer, I
         return copy;
     }
 
-    private UpgradeOutcome? Upgrade(ProgramRuntime copy, DateTimeOffset? time = null)
+    private UpgradeOutcome? Upgrade(ProgramRuntime copy, UpgradeOffer target, DateTimeOffset time)
     {
-        copy.Upgrades.Offer(offer);
-        for (long limit = Fuel + Limits(copy); Fuel < limit && copy.CanRun && copy.Upgrades.IsPending;) Drain(copy, time ?? now, once: true);
+        copy.Upgrades.Offer(target);
+        for (long limit = Fuel + Limits(copy); Fuel < limit && copy.CanRun && copy.Upgrades.IsPending;) Drain(copy, time, once: true);
         UpgradeOutcome? outcome = copy.Upgrades.TakeOutcome();
         Fuel += outcome?.Fuel ?? 0;
         return outcome;

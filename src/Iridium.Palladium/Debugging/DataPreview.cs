@@ -70,7 +70,8 @@ internal sealed class DataPreview(Machine machine)
     private static string Join(IEnumerable<string> arguments) =>
         string.Join(", ", arguments.Take(MaxArguments + 1).Select((text, index) => index < MaxArguments ? text : "…"));
 
-    private static Value Read(ReadOnlyMemory<byte> data)
+    /// <returns>An unbound value if the data is corrupt or too large.</returns>
+    public static Value Read(ReadOnlyMemory<byte> data)
     {
         try
         {

@@ -34,9 +34,11 @@ internal sealed class ReportBuilder(UpgradeLink link, string mainModule)
 
     public UpgradeReport ToReport() => new()
     {
-        Changed = [.. Some(Changed)], Added = [.. Some(Added)], Kept = [.. Some(Kept)], Removed = [.. Some(Removed)], Migrations = [.. Migrations],
+        Changed = [.. Some(Changed)], Added = [.. Some(Added)], Removed = [.. Some(Removed)], Migrations = [.. Migrations],
+        // The main module's variables come first, so that a library's cannot displace them.
+        Kept = [.. Some(Kept.OrderBy(name => name.Contains('.')))],
         OldCode = [.. Some(OldCode)], Warnings = [.. Some(Warnings)],
     };
 
-    private static IEnumerable<T> Some<T>(List<T> entries) => entries.Distinct().Take(MaxEntries);
+    private static IEnumerable<T> Some<T>(IEnumerable<T> entries) => entries.Distinct().Take(MaxEntries);
 }

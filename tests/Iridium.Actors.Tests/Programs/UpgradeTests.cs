@@ -138,6 +138,66 @@ public sealed class UpgradeTests : IDisposable
     }
 
     [Fact]
+    public async Task The_plan_for_unchanged_code_has_no_differences_even_at_the_limits()
+    {
+        const string Source = """
+            import asyncio
+            hoard = []
+            async def fill(size):
+                await asyncio.sleep(0)
+                while True: hoard.append("x" * size)
+            async def spin():
+                while True: pass
+            rounds = 0
+            len("x" * (400_000 + rounds))
+            def churn():
+                global rounds
+                len("x" * (200_000 + rounds))
+                while True: rounds += 1
+            def count(): return rounds
+            """;
+        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options => (options.Vm.MaxHeapBytes, options.Vm.MaxCallFuel) = (1 << 20, 3_000_000));
+        IProgramHandle program = await node.DeployAsync("counter", Source);
+        // Any upgrade drops the top-level code's garbage, whose collection takes fuel from this call.
+        await Assert.ThrowsAsync<Palladium.LimitException>(() => program.Call("churn"));
+        await program.Call("count");
+        await Assert.ThrowsAsync<Palladium.LimitException>(() => program.Call("spin"));
+        // Large requests raise MemoryError, and small ones abort. Both are undone.
+        foreach (int size in (int[])[100_000, 10])
+        {
+            Assert.StartsWith("counter.py:5  while True", (await Assert.ThrowsAsync<Palladium.LimitException>(() => program.Call("fill", size))).Traceback);
+            Assert.Equal(0, await program.QueryAsync<int>("len(hoard)"));
+        }
+
+        Assert.EndsWith("Replayed 5 recent calls: 5 the same", (await node.Client.GetDeploymentHandle("counter").PlanAsync(node.Compile($"\n{Source}", "counter.py"))).ToText());
+        Assert.Equal(["fill", "fill", "spin", "count", "churn"], (await program.OpenHistoryAsync()).GetTimeline().Where(entry => entry.Kind == TimelineEntryKind.Call).Select(entry => entry.Name));
+    }
+
+    [Fact]
+    public async Task The_plan_shows_the_part_of_a_long_value_that_differs_and_no_variables_of_imported_modules()
+    {
+        static string Report(int number) => $$"""
+            import host, tables
+            log = []
+            def page(): return {"title": "a", "body": "x" * 200 + "{{number}}"}
+            def rows(): return [{"id": id} | ({"new": 0} if id == 90 and {{number}} == 2 else {}) for id in range(100)]
+            def save(): host.save([0] * 200 + [{{number}}])
+            """;
+        (string, string) tables = ("tables", "first, second = [], []");
+        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium => iridium.AddHostFunctions(host => host.Add("save", (int[] numbers) => 0)));
+        IProgramHandle program = await node.DeployAsync("report", Report(1), modules: tables);
+        foreach (string function in (string[])["page", "rows", "save"]) await program.Call(function);
+
+        DeploymentPlan plan = await node.Client.GetDeploymentHandle("report").PlanAsync(node.Compile(Report(2), "report.py", tables));
+
+        Assert.Equal("log, tables.*", plan.Items.Single(item => item.Kind == PlanItemKind.Kept).Text);
+        string lead = new('x', 20);
+        Assert.Equal(
+            [$"result['body'][180:]: '{lead}1' -> '{lead}2'", "result[90]['new']: (missing) -> 0", "calls host.save() differently: args[0][200]: 1 -> 2"],
+            plan.Differences.Select(difference => difference.Description));
+    }
+
+    [Fact]
     public async Task The_plan_replays_host_results_calls_nothing_and_is_charged()
     {
         static string Shop(string price) => $"""
