@@ -110,7 +110,7 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
     {
         try
         {
-            return host.Writer.Write<T>(DataReader.ToHostValue(((Returned)response.ThrowIfFailed()).Value));
+            return host.Writer.Write<T>(DataReader.ToHostValue(((Returned)response.ThrowIfFailed()).Value, isPublic: true));
         }
         catch (InvalidCastException mismatch)
         {

@@ -20,6 +20,12 @@ internal sealed class DataReader : IFieldVisitor
     private readonly ProgramCode? _image;
     private Dictionary<string, ClassObject?>? _classes;
 
+    /// <summary>Whether instances are read in their <see cref="PublicForm"/>.</summary>
+    private bool _isPublic;
+
+    /// <summary>The class of the first instance that has no public form.</summary>
+    private string? _opaque;
+
     private DataReader(Meter meter, ReadOnlyMemory<byte> bytes, Func<string, ClassObject?> find, ProgramCode? image)
     {
         (_meter, _from, _find, _image) = (meter, new ByteReader(bytes), find, image);
@@ -37,11 +43,14 @@ internal sealed class DataReader : IFieldVisitor
     /// </param>
     /// <param name="image">The receiving program's image.</param>
     /// <exception cref="InvalidDataException">The data is corrupt.</exception>
-    public static Value ToValue(Meter meter, ReadOnlyMemory<byte> bytes, Func<string, ClassObject?>? find = null, ProgramCode? image = null)
+    public static Value ToValue(Meter meter, ReadOnlyMemory<byte> bytes, Func<string, ClassObject?>? find = null, ProgramCode? image = null) =>
+        new DataReader(meter, bytes, find ?? (_ => null), image).ReadAll();
+
+    private Value ReadAll()
     {
         try
         {
-            return new DataReader(meter, bytes, find ?? (_ => null), image).Read();
+            return Read();
         }
         catch (Exception wrong) when (wrong is ImageException or InvalidCastException or OverflowException or ArgumentException
             or ProgramError { Raised.IsMemoryLimit: false })
@@ -51,14 +60,18 @@ internal sealed class DataReader : IFieldVisitor
     }
 
     /// <summary>Deserializes a program's data for the host, which no program pays for.</summary>
+    /// <param name="bytes">The serialized data.</param>
+    /// <param name="isPublic">Whether instances are read in their <see cref="PublicForm"/>, for a caller or a host function.</param>
     /// <exception cref="InvalidDataException">The data is corrupt.</exception>
-    /// <exception cref="InvalidCastException">The values would take too much memory or time.</exception>
-    public static Value ToHostValue(ReadOnlyMemory<byte> bytes)
+    /// <exception cref="InvalidCastException">The values would take too much memory or time, or have no public form.</exception>
+    public static Value ToHostValue(ReadOnlyMemory<byte> bytes, bool isPublic = false)
     {
         var meter = new Meter(MaxHostBytes + 2L * bytes.Length, seed: 0, MaxHostWork + bytes.Length / 8);
         try
         {
-            return ToValue(meter, bytes);
+            var reader = new DataReader(meter, bytes, _ => null, image: null) { _isPublic = isPublic };
+            Value value = reader.ReadAll();
+            return reader._opaque is null ? value : throw PublicForm.Opaque(reader._opaque);
         }
         catch (Exception exceeded) when (Meter.FaultOf(exceeded) is not null)
         {
@@ -162,12 +175,7 @@ internal sealed class DataReader : IFieldVisitor
         int count = _from.Count();
         _meter.Loop(type?.Mro.Length ?? 0);
         // The sender chooses the name, which here may stand for a type whose objects have another representation, such as list.
-        if (type is not { IsBuiltIn: false } || type.Layout != Classes.Object)
-        {
-            var record = new DictObject(_meter, Classes.Record);
-            for (; count > 0; count--) record.Set(_meter, ReadName(), Read());
-            return name == "UUID" && UuidText(record.Get("int")) is { } text ? text : record;
-        }
+        if (type is not { IsBuiltIn: false } || type.Layout != Classes.Object) return ReadRecord(name, count);
         _meter.Take(InstanceObject.BytesFor(type));
         var instance = new InstanceObject(type);
         for (; count > 0; count--)
@@ -179,6 +187,34 @@ internal sealed class DataReader : IFieldVisitor
             instance.SetAttribute(_meter, own ?? attribute, Read());
         }
         return instance;
+    }
+
+    private Value ReadRecord(string className, int count)
+    {
+        var record = new DictObject(_meter, Classes.Record);
+        DictObject? hidden = null;
+        for (; count > 0; count--)
+        {
+            string name = ReadName();
+            if (!_isPublic || PublicForm.IsPublic(name)) record.Set(_meter, name, Read());
+            else
+            {
+                // What a private attribute holds needs no public form.
+                _isPublic = false;
+                (hidden ??= new DictObject(_meter)).Set(_meter, name, Read());
+                _isPublic = true;
+            }
+        }
+        if (className == "UUID" && UuidText(record.Get("int")) is { } uuid) return uuid;
+        if (hidden is null) return record;
+        if (PublicForm.FractionText(className, hidden.Get) is { } fraction)
+        {
+            _meter.Work((long)fraction.Length * fraction.Length / 256);
+            return fraction;
+        }
+        if (record.Count > 0) return record;
+        _opaque ??= className;
+        return Value.None;
     }
 
     /// <summary>A receiver without the class <c>uuid.UUID</c>, such as C# or JSON, gets the usual string form.</summary>

@@ -201,7 +201,7 @@ internal sealed class DataWriter : IFieldVisitor
         }
     }
 
-    private static IEnumerable<(string Name, Value Value)> AttributesOf(InstanceObject instance)
+    public static IEnumerable<(string Name, Value Value)> AttributesOf(InstanceObject instance)
     {
         if (instance.Attributes is not { } attributes) return instance.Shape.Names.Select(name => (name, instance.GetAttribute(name)));
         return from index in Enumerable.Range(0, attributes.End)

@@ -56,7 +56,7 @@ internal sealed class HostCalls(Machine machine, HostFunctions? functions, Func<
     /// <summary>Describes a host call that a task has started, from its stored form.</summary>
     /// <param name="arguments">The result of <see cref="LoopRequest.StartFunction.TrySerialize"/>.</param>
     public HostCallRequest.HostFunction Read(string name, ReadOnlyMemory<byte> arguments, string tenant, long number) => Describe(name, () => Prepare(
-        name, target: null, () => (TupleObject)DataReader.ToHostValue(arguments).Ref!, isArranged: false,
+        name, target: null, () => (TupleObject)DataReader.ToHostValue(arguments, isPublic: true).Ref!, isArranged: false,
         new IdempotencyKey(program, number) { Tenant = tenant }, mayBlock: false));
 
     private HostCallRequest.HostFunction Describe(string name, Func<Func<CancellationToken, Task<object?>>> prepare)

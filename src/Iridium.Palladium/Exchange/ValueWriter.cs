@@ -27,9 +27,6 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     /// <summary>The buffer doubles, and the serializer makes a second copy of all that is in it.</summary>
     private const long MaxJsonBytes = 24 << 20;
 
-    /// <summary>More digits take quadratic time to write and to read again.</summary>
-    private const int MaxNumberBytes = 2000;
-
     private const int MaxPathLength = 500;
 
     private static readonly JsonWriterOptions PlainOptions = new()
@@ -51,11 +48,19 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         {
             if (Depth == MaxDepth) throw TooDeep();
             value = value.Ref is Library.Modules.Programs.HostObject item ? item.Fields : ContentOf(value);
+            if (value.Ref is InstanceObject instance && TextOfFraction(instance) is { } fraction) value = fraction;
             BytesLeft.Value -= ValueBytes + (value.String?.Length ?? value.Object?.Size ?? 0);
             if (value.Ref is InstanceObject { Attributes: { } attributes }) BytesLeft.Value -= attributes.Size + KeyLengths(attributes);
             if (value.Ref is DecimalObject number) ChargeDigits(number);
             if (value.Ref is DictObject dict) BytesLeft.Value -= KeyLengths(dict);
             return BytesLeft.Value >= 0 ? value : throw new InvalidCastException($"The copy would be larger than {MaxBytes} bytes.");
+        }
+
+        public string? TextOfFraction(InstanceObject instance)
+        {
+            string? text = PublicForm.FractionText(instance.Class.Name, instance.GetAttribute);
+            if (text is not null) BytesLeft.Value -= (long)text.Length * text.Length / 256;
+            return text;
         }
 
         public DecimalObject ChargeDigits(DecimalObject number)
@@ -292,6 +297,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             BigIntegerObject big => DigitsOf(big, walk),
             DecimalObject number => TextOf(walk.ChargeDigits(number)),
             DayObject day => day is DateTimeObject time ? IsoText.Of(time, 'T', "auto") : day.Text,
+            InstanceObject instance when walk.TextOfFraction(instance) is { } fraction => fraction,
             HeapObject => throw new InvalidCastException($"A key that is a {Classes.Of(key).FullName} has no .NET equivalent: use a str or an int."),
             _ => key.ToString(),
         };
@@ -319,14 +325,15 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     /// <summary>Returns the public attributes of a dataclass or other instance.</summary>
     private static IEnumerable<(string Name, Value Value)> MembersOf(InstanceObject instance)
     {
-        if (instance.Attributes is { } attributes)
+        (bool hasAny, bool hasPublic) = (false, false);
+        foreach ((string name, Value value) in DataWriter.AttributesOf(instance))
         {
-            for (int index = 0; index < attributes.End; index++)
-                if (attributes.IsAt(index) && attributes.KeyAt(index).String is { } name && !name.StartsWith('_')) yield return (name, attributes.ItemAt(index));
-            yield break;
+            hasAny = true;
+            if (!PublicForm.IsPublic(name)) continue;
+            hasPublic = true;
+            yield return (name, value);
         }
-        foreach (string name in instance.Shape.Names)
-            if (!name.StartsWith('_')) yield return (name, instance.GetAttribute(name));
+        if (hasAny && !hasPublic) throw PublicForm.Opaque(instance.Class.Name);
     }
 
     private static long KeyLengths(DictObject dict)
@@ -338,7 +345,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     }
 
     private static T CheckDigits<T>(T number) where T : HeapObject =>
-        number.Size <= MaxNumberBytes ? number : throw new InvalidCastException("A number has too many digits to be copied.");
+        number.Size <= PublicForm.MaxNumberBytes ? number : throw new InvalidCastException("A number has too many digits to be copied.");
 
     private static string DigitsOf(BigIntegerObject big, Walk walk)
     {

@@ -98,7 +98,8 @@ internal sealed class HostCopyPrice : IFieldVisitor
     private void ChargeAttribute(string name, Value value)
     {
         _meter.Work(name.Length / 16);
-        if (!_isConversion || name is not ['_', ..]) Charge(value);
+        // A conversion skips private attributes, except for writing the digits of a fraction.
+        if (!_isConversion || name is not ['_', ..] || name is "_numerator" or "_denominator" && value.Ref is BigIntegerObject) Charge(value);
     }
 
     private void ChargeFields(LibraryObject item)

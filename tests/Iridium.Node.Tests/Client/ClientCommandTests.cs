@@ -117,6 +117,20 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
     }
 
     [Fact]
+    public async Task A_result_has_no_private_attributes()
+    {
+        (await node.RunAsync("deploy", node.Folder.File("shapes.py", """
+            from fractions import Fraction
+            class Box:
+                def __init__(self, **values): vars(self).update(values)
+            def shown(): return [Fraction(1, 8), {Fraction(2): Box()}, Box(size=1, _cache=Box(_items=[]))]
+            def hidden(): return [Box(_items=[1])]
+            """))).Succeeded();
+        Assert.Equal("""["1/8",{"2":{}},{"size":1}]""", (await node.RunAsync("call", "shapes", "shown")).Succeeded());
+        Assert.Contains("A Box has only private attributes", (await node.RunAsync("call", "shapes", "hidden")).Failed());
+    }
+
+    [Fact]
     public async Task Stubs_let_the_compiler_check_host_calls()
     {
         using var folder = new TemporaryFolder();

@@ -152,6 +152,22 @@ public sealed class CallTests
     }
 
     [Fact]
+    public void An_uncaught_MemoryError_of_an_async_call_is_the_limit_and_is_undone()
+    {
+        PythonProgram program = Start("kept = []\nasync def greedy():\n    while True: kept.append('x' * (100_000 + len(kept)))\ndef read(): return len(kept)", new Limits { Memory = 1 << 20 });
+        Assert.Contains(":3  while True", Assert.Throws<LimitException>(() => program.Call("greedy")).Traceback);
+        Assert.Equal(0, program.Call<int>("read"));
+    }
+
+    [Fact]
+    public void A_fraction_is_copied_as_a_string_and_private_state_is_not_dropped_silently()
+    {
+        PythonProgram program = Start("import fractions, pathlib\ndef share(): return [fractions.Fraction(-1, 8)]\ndef path(): return pathlib.PurePosixPath('a')");
+        Assert.Equal(["-1/8"], program.Call<string[]>("share"));
+        Assert.Contains("only private attributes", Assert.Throws<InvalidResultException>(() => program.Call<object>("path")).Message);
+    }
+
+    [Fact]
     public void A_call_can_be_cancelled_and_the_program_continues()
     {
         using var cancelled = new CancellationTokenSource();

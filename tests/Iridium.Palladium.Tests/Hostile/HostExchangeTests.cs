@@ -40,7 +40,7 @@ public sealed class HostExchangeTests
 
     [Fact]
     public void An_object_with_private_cycles_is_cheap_to_pass() =>
-        Assert.Equal(1L, Start("def entry():\n    a = A(); a._left = a._right = a\n    return take(a)").Call("entry"));
+        Assert.Equal(1L, Start("def entry():\n    a = A(); a.name = 1; a._left = a._right = a\n    return take(a)").Call("entry"));
 
     [Fact]
     public void A_large_integer_returns_from_the_host_without_its_digits_being_written() =>
