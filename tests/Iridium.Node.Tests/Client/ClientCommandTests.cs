@@ -110,9 +110,24 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
         (await node.RunAsync("call", "theirs", "add", "1")).Failed();
         Assert.Contains("max-programs=1\n", (await node.RunAsync("tenants", "limits", "acme", "max-programs=1")).Succeeded());
         Assert.Contains("max-programs=1\n", (await node.RunAsync("tenants", "limits", "acme", "max-calls-per-second=1000")).Succeeded());
+        Assert.Contains("max-stored-bytes=default (no limit)\nmax-program-memory-bytes=default (67108864)\n", (await node.RunAsync("tenants", "limits", "acme")).Succeeded());
         (await node.RunAsync("call", "theirs/1", "add", "1", "--tenant", "acme")).Succeeded();
         (await node.RunAsync("call", "theirs/2", "add", "1", "--tenant", "acme")).Failed();
         Assert.Matches(@"acme +active +1 ", (await node.RunAsync("tenants")).Succeeded());
+    }
+
+    [Fact]
+    public async Task A_result_has_no_private_attributes()
+    {
+        (await node.RunAsync("deploy", node.Folder.File("shapes.py", """
+            from fractions import Fraction
+            class Box:
+                def __init__(self, **values): vars(self).update(values)
+            def shown(): return [Fraction(1, 8), {Fraction(2): Box()}, Box(size=1, _cache=Box(_items=[]))]
+            def hidden(): return [Box(_items=[1])]
+            """))).Succeeded();
+        Assert.Equal("""["1/8",{"2":{}},{"size":1}]""", (await node.RunAsync("call", "shapes", "shown")).Succeeded());
+        Assert.Contains("A Box has only private attributes", (await node.RunAsync("call", "shapes", "hidden")).Failed());
     }
 
     [Fact]
