@@ -97,7 +97,9 @@ internal sealed class Timeline(IReadOnlyList<HistorySegment> segments, IEngine e
         HistorySegment? next = segments.ElementAtOrDefault(index + 1);
         // Without entries there is nothing to find, and a script would compute its way through everything that was pruned.
         if (next is not null && segments[index].Entries.Count == 0) return _marks[index] = [];
-        var recorder = new Recorder(segments[index], next?.Position ?? end, next?.Steps ?? long.MaxValue);
+        // An upgrade takes one position, so that a call which has waited for it starts in the next segment.
+        long last = next is null ? end : next.Position - (ChangeBefore(index + 1) is { Kind: TimelineEntryKind.Upgrade } ? 1 : 0);
+        var recorder = new Recorder(segments[index], last, next?.Steps ?? long.MaxValue);
         recorder.Run(engine, cancellationToken);
         return _marks[index] = recorder.Marks;
     }

@@ -102,6 +102,8 @@ public sealed class UpgradeTests : IDisposable
         await DeployAsync(node, Counter(1) + Migration, new DeployOptions { Force = true });
         Assert.Equal("v1: 3 (0)", await UsageAsync(node));
         Assert.Equal(101, await Instance(node, "a").Call<int>("add", 1));
+        // That call was accepted before the upgrade, and ran after it.
+        Assert.DoesNotContain((await Instance(node, "a").OpenHistoryAsync()).GetTimeline(), entry => entry.End is null);
         Assert.Contains("to_cents", (await Assert.ThrowsAsync<DeploymentRejectedException>(() => DeployAsync(node, Counter(3), new DeployOptions { Force = true }))).Message);
 
         Assert.Equal(new UpgradeSummary(1, 1, 0), await deployment.UpgradeAsync());
