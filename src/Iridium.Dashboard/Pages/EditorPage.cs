@@ -85,10 +85,17 @@ internal static class EditorPage
 
     private static Html ProblemsOf(Visit visit, PythonScript script)
     {
-        return H($"{Each(script.Errors, error => Notice(error, "bad"))}{Each(script.Warnings, warning => Notice(warning, "warn"))}");
+        // Libraries have many warnings, which would bury those about the open file.
+        SourceError[] elsewhere = [.. script.Warnings.Where(warning => !IsInOpenFile(warning))];
+        return H($"""
+            {Each(script.Errors, error => Notice(error, "bad"))}{Each(script.Warnings.Where(IsInOpenFile), warning => Notice(warning, "warn"))}
+            {When(elsewhere.Length > 0, $"""<details><summary class="muted">Warnings in other files: {elsewhere.Length}</summary>{Each(elsewhere, warning => Notice(warning, "warn"))}</details>""")}
+            """);
+
+        bool IsInOpenFile(SourceError error) => error.File == (visit.Text("file") ?? error.File);
 
         Html Notice(SourceError error, string tone) => H($"""
-            <div class="notice {tone}" data-problem="{(error.File == (visit.Text("file") ?? error.File) ? error.Line : 0)}"><strong>{error.File}:{error.Line}</strong> {error.Kind}: {error.Message}</div>
+            <div class="notice {tone}" data-problem="{(IsInOpenFile(error) ? error.Line : 0)}"><strong>{error.File}:{error.Line}</strong> {error.Kind}: {error.Message}</div>
             """);
     }
 

@@ -348,6 +348,8 @@ LARGE = {
     "pairs": lambda n: [(1, 1)] * (n // 8),
     "empty strings": lambda n: ("",) * (n // 8),
     "empty bytes": lambda n: (b"",) * (n // 8),
+    "short strings": lambda n: ("b",) * (n // 8),
+    "short bytes": lambda n: (b"b",) * (n // 8),
     "shared strings": lambda n: ("a" * (n // 2) + "b",) * (n // 256),
     "shared bytes": lambda n: (b"a" * (n // 2) + b"b",) * (n // 256),
     "shared lists": lambda n: [[0] * (n // 8)] * (n // 256),
