@@ -9,10 +9,11 @@ namespace Iridium.Actors.Runtime;
 internal sealed class LimitFailure(RecordedLimits limits, string tenant)
 {
     /// <param name="subject">What was aborted, as the start of a sentence.</param>
+    /// <param name="keepsChanges">Whether the call was not undone.</param>
     /// <remarks>The line is in the traceback only: not every caller may see source code, and a plan compares the messages of two versions.</remarks>
-    public CallResult Of(string subject, LimitException exceeded)
+    public CallResult Of(string subject, LimitException exceeded, bool keepsChanges = false)
     {
-        string message = MessageOf(subject, exceeded.Fault);
+        string message = MessageOf(subject, exceeded.Fault) + (keepsChanges ? " Variables stay as the call left them, and no finally block has run." : "");
         return CallResult.Failed(FailureKind.Limit, message, exceeded.Limit, exceeded.Location.Length > 0 ? $"{exceeded.Location}{message}\n" : "");
     }
 

@@ -248,6 +248,6 @@ internal sealed class ProgramMachine
             return CallResult.Failed(FailureKind.Raised, uncaught.Message, uncaught.Type, uncaught.Traceback);
         }
         string subject = Function switch { null => "The top-level code", "" => "The event loop", _ => $"{Function}()" };
-        return new LimitFailure(_limits, _tenant).Of(subject, (LimitException)failure);
+        return new LimitFailure(_limits, _tenant).Of(subject, (LimitException)failure, keepsChanges: Function is { Length: > 0 } && !Calls!.WasUndone);
     }
 }

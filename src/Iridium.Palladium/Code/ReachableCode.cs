@@ -85,14 +85,18 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
     public void AddImportsByName(SourceModule main)
     {
         var done = new HashSet<SourceModule>();
+        var mentioned = new Lazy<HashSet<string>>(() => [.. main.Names.Members, .. main.Names.Reads.Select(read => read.Name)]);
         while (_reached.Keys.Where(one => !one.IsLibrary && done.Add(one)).ToArray() is { Length: > 0 } users)
         {
             foreach (SourceModule user in users)
             {
                 ImportsByName names = user.Names.ImportsByName;
                 foreach (string name in names.Literals) AddByName(user, name);
-                if (!names.HasComputedName) continue;
-                foreach (string name in names.Guesses.Union(main.Names.ImportsByName.Guesses)) AddByName(user, name);
+                if (names.Importers.Count == 0) continue;
+                // Libraries such as six and PyYAML import computed names, but a string in the script must not pull in a file for that alone.
+                bool getsNamesFromMain = names.Importers.Any(mentioned.Value.Contains);
+                foreach (string name in names.Guesses.Union(getsNamesFromMain ? main.Names.ImportsByName.Guesses : []))
+                    AddByName(user, name, except: main);
                 foreach (SourceModule importer in new[] { user, main })
                 {
                     importer.Errors.Source.Spend(importer.Names.Imports.Count / 16);
@@ -103,11 +107,12 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
         }
     }
 
-    private void AddByName(SourceModule user, string name)
+    /// <param name="except">A module that must not be included again. A script often has its own name as a string, such as for its logger.</param>
+    private void AddByName(SourceModule user, string name, SourceModule? except = null)
     {
         string rest = name.TrimStart('.');
         if (user.Resolve(new Statement.ImportFrom(rest, name.Length - rest.Length, [], default)) is not { } whole
-            || find(whole) is not { } found) return;
+            || find(whole) is not { } found || found.Errors.Source.Text == except?.Errors.Source.Text) return;
         foreach (string package in PackagesAround(whole))
         {
             if (find(package) is { } parent) AddAll(parent);

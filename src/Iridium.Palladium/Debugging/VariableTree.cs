@@ -41,7 +41,7 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
         if (steps.Length > 0 && !parent.IsBound) return null;
         IEnumerable<Child> children = steps.Length == 0 ? Roots() : ChildrenOf(parent);
         List<VariableNode> nodes = [.. children.Skip(offset).Take(count).Select(child => child()).Select(child => new VariableNode(
-            child.Name, path + child.Step, Classes.Of(child.Value).Name, parent.String is null ? Preview(child.Value) : child.Value.String!,
+            child.Name, path + child.Step, child.Value.Ref is GrowingString ? "str" : Classes.Of(child.Value).Name, parent.String is null ? Preview(child.Value) : child.Value.String!,
             parent.String is null ? CountOf(child.Value) : 0))];
         return (nodes, steps.Length == 0 ? children.Count() : CountOf(parent));
     }
@@ -64,10 +64,10 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
     private Value Find(string[] steps, out long cost)
     {
         cost = steps.Length;
-        Value value = TaskLocals is not null ? Peek(TaskLocals.FirstOrDefault(one => StepOf(one.Level, one.Name) == steps[0]).Value)
+        Value value = TaskLocals is not null ? TaskLocals.FirstOrDefault(one => StepOf(one.Level, one.Name) == steps[0]).Value
             : depth == 0 ? GlobalOf(machine.MainModuleNumber, steps[0]) : machine.LocalsOf(depth, HostMeter.Create()).Get(steps[0]);
         foreach (string step in steps.AsSpan(1)) value = ChildOf(value, step, ref cost);
-        return value;
+        return GrowingString.Peek(value, HostMeter.Create());
     }
 
     private Value GlobalOf(int module, string name) => machine.Program.SlotOf(module, name) is >= 0 and var slot ? machine.Globals[slot] : default;
@@ -96,12 +96,10 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
     /// <summary>The variable of an outer call starts with its level, which no name can.</summary>
     private static string StepOf(int level, string name) => level == 0 ? name : $"{level}_{name}";
 
-    private static Value Peek(Value variable) => GrowingString.Peek(variable, HostMeter.Create());
-
     private IEnumerable<Child> Roots()
     {
         if (TaskLocals is not null)
-            return TaskLocals.Select(Child (one) => () => (one.Level == 0 ? one.Name : $"{one.Name} in {one.Function}()", StepOf(one.Level, one.Name), Peek(one.Value)));
+            return TaskLocals.Select(Child (one) => () => (one.Level == 0 ? one.Name : $"{one.Name} in {one.Function}()", StepOf(one.Level, one.Name), one.Value));
         IEnumerable<(string Name, Value Value)> variables = depth == 0 ? DataOf(machine.MainModuleNumber) : Named(machine.LocalsOf(depth, HostMeter.Create()));
         return variables.Select(Child (one) => () => (one.Name, one.Name, one.Value));
     }
@@ -118,6 +116,7 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
     private int CountOf(Value value) => value.Ref switch
     {
         string text => text.Length > MaxInlineString ? (text.Length + StringPiece - 1) / StringPiece : 0,
+        GrowingString growing => (growing.Units + StringPiece - 1) / StringPiece,
         ListObject list => list.Count,
         TupleObject tuple => tuple.Count,
         HashTable table => table.Count,

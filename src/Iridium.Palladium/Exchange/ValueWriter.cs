@@ -297,7 +297,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             BigIntegerObject big => DigitsOf(big, walk),
             DecimalObject number => TextOf(walk.ChargeDigits(number)),
             DayObject day => day is DateTimeObject time ? IsoText.Of(time, 'T', "auto") : day.Text,
-            InstanceObject instance when walk.TextOfFraction(instance) is { } fraction => fraction,
+            InstanceObject instance when !HasContent(instance) && walk.TextOfFraction(instance) is { } fraction => fraction,
             HeapObject => throw new InvalidCastException($"A key that is a {Classes.Of(key).FullName} has no .NET equivalent: use a str or an int."),
             _ => key.ToString(),
         };

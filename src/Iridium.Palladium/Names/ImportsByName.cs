@@ -16,7 +16,8 @@ internal sealed class ImportsByName
     /// <summary>Names that are written out. Relative ones begin with a dot.</summary>
     public HashSet<string> Literals { get; } = [];
 
-    public bool HasComputedName { get; private set; }
+    /// <summary>The names of the functions that import a computed name. Top-level code counts as one.</summary>
+    public HashSet<string> Importers { get; } = [];
 
     public IEnumerable<string> Guesses => _prefixes.SelectMany(_ => _strings, (prefix, name) => prefix + name).Take(MaxGuesses);
 
@@ -25,7 +26,7 @@ internal sealed class ImportsByName
         if (_strings.Count < MaxGuesses && IsName(text)) _strings.Add(text);
     }
 
-    public void NoteCall(Expression.Call call)
+    public void NoteCall(Expression.Call call, string function)
     {
         Expression? name = call.Arguments.FirstOrDefault()?.Value;
         if (name is Expression.Constant { Value: string literal })
@@ -42,7 +43,7 @@ internal sealed class ImportsByName
             }
             return;
         }
-        HasComputedName = true;
+        Importers.Add(function);
         string? prefix = name switch
         {
             Expression.Format { Parts: [FormatPart.Text start, ..] } => start.Value,

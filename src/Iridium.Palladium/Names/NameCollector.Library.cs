@@ -82,7 +82,7 @@ internal sealed partial class NameCollector
         switch (LastName(call.Function), call.Arguments)
         {
             case ("import_module" or "find_spec" or "__import__", _):
-                table.ImportsByName.NoteCall(call);
+                table.ImportsByName.NoteCall(call, _scope.Frame.Name);
                 break;
             case ("encode" or "decode", [{ Value: not Expression.Constant }, ..]) when call.Function is Expression.Attribute:
                 Require(Codecs.PythonModule, "convert");

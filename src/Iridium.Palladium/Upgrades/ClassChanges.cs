@@ -5,12 +5,14 @@ namespace Iridium.Palladium.Upgrades;
 /// <summary>What the differences between two versions' classes demand of existing objects. The classes are those of the merged machine.</summary>
 internal sealed class ClassChanges
 {
+    private readonly UpgradeRunner _runner;
     private readonly Dictionary<ClassObject, string[]> _required = [];
     private readonly Dictionary<ClassObject, string> _unconverted = [];
     private readonly Dictionary<ClassObject, (bool IsNew, bool HasOtherLayout)> _removed = [];
 
-    public ClassChanges(HeapMerge heaps, ClassMerger classes, HeapTransfer transfer)
+    public ClassChanges(HeapMerge heaps, ClassMerger classes, HeapTransfer transfer, UpgradeRunner runner)
     {
+        _runner = runner;
         foreach ((ClassObject old, ClassObject fresh) in heaps.Definitions.Classes)
         {
             if (heaps.Link.HasSameCode || IsOfLibrary(heaps.Live, old) || transfer.CopyOf(fresh) is not ClassObject type) continue;
@@ -57,6 +59,7 @@ internal sealed class ClassChanges
         if (Structure.IsEnumMember(item)) return IsCurrentMember(item) ? null : $"is the removed enum member {type.Name}.{ObjectRepair.GetAttribute(item, "_name_").String}";
         foreach (string name in _required.GetValueOrDefault(type) ?? [])
         {
+            _runner.Charge(1 + name.Length / 16);
             if (ObjectRepair.GetAttribute(item, name).IsBound) continue;
             return $"is an object of {type.Name} that lacks " + (NewFields.GetValueOrDefault(type)?.Contains(name) == true
                 ? $"the new field `{name}`, which has no default" : $"the attribute `{name}`, which the new __init__ sets and the class does not provide");
@@ -69,9 +72,15 @@ internal sealed class ClassChanges
 
     private static bool Provides(ClassObject type, string name) => type.Mro.Any(one => one.Attributes?.Get(name).Ref is not (null or MemberObject) || one.Attributes?.Contains("__getattr__") == true);
 
-    private static bool IsCurrentMember(HeapObject member) =>
-        DefinitionMap.MembersOf(member.Class)?.Get(ObjectRepair.GetAttribute(member, "_name_").String ?? "").Ref == member
-        || member.Class.Attributes!.Get("_value2member_map_").Ref is DictObject known && Enumerable.Range(0, known.End).Any(index => known.ItemAt(index).Ref == member);
+    private bool IsCurrentMember(HeapObject member)
+    {
+        string name = ObjectRepair.GetAttribute(member, "_name_").String ?? "";
+        _runner.Charge(name.Length / 16);
+        if (DefinitionMap.MembersOf(member.Class)?.Get(name).Ref == member) return true;
+        if (member.Class.Attributes!.Get("_value2member_map_").Ref is not DictObject known) return false;
+        _runner.Charge(known.End / 8);
+        return Enumerable.Range(0, known.End).Any(index => known.ItemAt(index).Ref == member);
+    }
 
     private void NoteRemoved(ClassObject old, bool isNew, bool hasOtherLayout, HeapMerge heaps, HeapTransfer transfer)
     {

@@ -4,8 +4,11 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Upgrades;
 
 /// <summary>Moves changed class attributes to the new classes, and converts the named tuples and flags of classes whose fields or bits changed.</summary>
-internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report)
+internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, UpgradeRunner runner)
 {
+    /// <summary>No combination of 64 real names is longer.</summary>
+    private const int MaxFlagName = 64 * 256;
+
     private readonly Dictionary<ClassObject, TupleChange> _tuples = [];
     private readonly Dictionary<TupleObject, TupleObject> _converted = [];
 
@@ -13,15 +16,18 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report)
     public Dictionary<ClassObject, string> Unconverted { get; } = [];
 
     /// <summary>Combinations of flags are matched by the names of their bits. This runs code, so it precedes all changes to the fresh heap.</summary>
-    public void MapFlags(Machine fresh, UpgradeRunner runner)
+    public void MapFlags(Machine fresh)
     {
         foreach ((ClassObject old, ClassObject type) in heaps.Definitions.Classes.Where(pair => pair.To.FindUserMember("_boundary_").IsBound))
         {
             var known = old.Attributes!.Get("_value2member_map_").Ref as DictObject;
             for (int index = 0; known is not null && index < known.End; index++)
             {
+                runner.Charge(1);
                 if (!known.IsAt(index) || known.ItemAt(index).Ref is not InstanceObject flag || heaps.Definitions.Find(flag) is not null) continue;
-                long?[] bits = [.. (flag.GetAttribute("_name_").String ?? $"{flag.GetAttribute("_value_").Bits}").Split('|').Select(name => long.TryParse(name, out long rest) ? rest
+                if ((flag.GetAttribute("_name_").String ?? $"{flag.GetAttribute("_value_").Bits}") is not { Length: <= MaxFlagName } names) continue;
+                runner.Charge(names.Length);
+                long?[] bits = [.. names.Split('|').Select(name => long.TryParse(name, out long rest) ? rest
                     : (DefinitionMap.MembersOf(type)!.Get(name).Ref as InstanceObject)?.GetAttribute("_value_") is { IsInteger: true } value ? value.Bits : (long?)null)];
                 if (!bits.Contains(null))
                     heaps.Definitions.Add(flag, runner.Call(fresh, UpgradeStep.TopLevel, $"{type.Name}()", type, bits.Aggregate(0L, (all, bit) => all | bit!.Value)));
@@ -44,10 +50,11 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report)
     {
         if (item is not TupleObject tuple || !_tuples.TryGetValue(tuple.Class, out TupleChange? change)) return item;
         if (_converted.TryGetValue(tuple, out TupleObject? known)) return known;
-        var defaults = change.Class.FindUserMember("_field_defaults").Ref as DictObject;
-        Value[] items = Array.ConvertAll(change.After, field => Array.IndexOf(change.Before, field) is >= 0 and var index && index < tuple.Count ? tuple[index] : defaults?.Get(field) ?? default);
+        runner.Meter.Take(TupleObject.BytesFor(Math.Max(change.After.Length, tuple.Count)));
+        runner.Charge(change.After.Length / 4);
+        Value[] items = Array.ConvertAll(change.Sources, source => (uint)source.Index < (uint)tuple.Count ? tuple[source.Index] : source.Default);
         int missing = Array.FindIndex(items, one => !one.IsBound);
-        if (missing < 0 && change.Before.Except(change.After).FirstOrDefault() is { } dropped && !change.HasWarned)
+        if (missing < 0 && change.Dropped is { } dropped && !change.HasWarned)
         {
             report.Warnings.Add($"the named tuple {change.Class.Name} no longer has the field `{dropped}`; its values are dropped");
             change.HasWarned = true;
@@ -58,7 +65,13 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report)
         return _converted[tuple] = converted;
     }
 
-    private static string[]? FieldsOf(ClassObject type) => type.FindUserMember("_fields").Ref is TupleObject fields ? [.. fields.Items.ToArray().Select(field => field.String ?? "")] : null;
+    private string[]? FieldsOf(ClassObject type)
+    {
+        if (type.FindUserMember("_fields").Ref is not TupleObject fields) return null;
+        string[] names = [.. fields.Items.ToArray().Select(field => field.String ?? "")];
+        runner.Charge(names.Sum(name => 4L + name.Length / 4));
+        return names;
+    }
 
     /// <summary>The class statement, <c>dataclass</c>, <c>Enum</c> and <c>ABC</c> derive these from the source.</summary>
     private static bool IsGenerated(string name) => name is ['_', _, .., '_'] or "_abc_impl" or "_fields" or "_field_defaults";
@@ -81,6 +94,7 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report)
         bool isLibrary = ClassChanges.IsOfLibrary(heaps.Live, old);
         foreach ((string name, Value live) in Structure.Named(old.Attributes))
         {
+            runner.Charge(1 + name.Length / 16);
             if (IsGenerated(name) || live.Ref is MemberObject or TupleField || DefinitionMap.MembersOf(old)?.Contains(name) == true) continue;
             (Value before, Value fresh) = (initial?.Attributes!.Get(name) ?? default, type.Attributes!.Get(name));
             FunctionObject? function = DefinitionMap.FunctionOf(live);
@@ -104,8 +118,17 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report)
 
     private sealed record TupleChange(string[] Before, string[] After, ClassObject Class)
     {
+        /// <summary>For each new field, its index among the old ones or -1, and its default.</summary>
+        public (int Index, Value Default)[] Sources { get; } =
+            SourcesOf(After, Before.Index().ToLookup(one => one.Item, one => one.Index), Class.FindUserMember("_field_defaults").Ref as DictObject);
+
+        public string? Dropped { get; } = Before.Except(After).FirstOrDefault();
+
         public ClassObject? OldLayout { get; set; }
 
         public bool HasWarned { get; set; }
+
+        private static (int, Value)[] SourcesOf(string[] names, ILookup<string, int> indexes, DictObject? defaults) =>
+            Array.ConvertAll(names, name => (indexes[name].FirstOrDefault(-1), defaults?.Get(name) ?? default));
     }
 }

@@ -25,11 +25,12 @@ internal sealed class ObjectRepair(Machine machine, UpgradeRunner runner)
     {
         if (newFields.Count == 0) return;
         var fields = newFields.ToDictionary(entry => entry.Key, entry => FieldsOf(entry.Key).Where(one => entry.Value.Contains(one.Name)).ToArray());
-        var meter = Meter.Unlimited();
+        Meter meter = runner.Meter;
         foreach (HeapObject item in objects)
         {
             foreach ((string name, InstanceObject field) in fields.GetValueOrDefault(item.Class) ?? [])
             {
+                runner.Charge(2 + name.Length / 16);
                 if (GetAttribute(item, name).IsBound) continue;
                 (Value value, Value factory) = (field.GetAttribute("default"), field.GetAttribute("default_factory"));
                 if (!IsMissing(factory)) value = runner.Call(machine, UpgradeStep.TopLevel, $"The default factory of {item.Class.Name}.{name}", factory);

@@ -18,7 +18,7 @@ internal sealed class OldCodeReview(ValueMachine machine, HeapMerge heaps, Repor
         from pair in heaps.Definitions.Classes
         where !ClassChanges.IsOfLibrary(heaps.Live, pair.From)
         from member in Structure.Named(pair.From.Attributes)
-        where member.Value.Ref is FunctionObject
+        where member.Value.Ref is FunctionObject && member.Name.Length <= StateShape.MaxNameLength
         select new Operand($"{pair.From.Name}.{member.Name}", pair.To.FindUserMember(member.Name), member.Value, Self: 1)).ToLookup(method => method.Name.Split('.')[^1]);
 
     public void Run(Retention retention)

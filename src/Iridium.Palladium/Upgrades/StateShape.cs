@@ -8,6 +8,9 @@ namespace Iridium.Palladium.Upgrades;
 /// </summary>
 internal sealed class StateShape
 {
+    /// <summary>A longer key or attribute name is data. Many objects can share one, so a review must not hash or copy it for each.</summary>
+    public const int MaxNameLength = 255;
+
     private const int MaxSteps = 20_000;
 
     private const int MaxDepth = 8;
@@ -58,7 +61,8 @@ internal sealed class StateShape
                 CompareEntries(path, before, after, depth);
                 break;
             case (InstanceObject before, InstanceObject after):
-                foreach ((string name, Value part) in Structure.AttributesOf(after)) Compare($"{path}.{name}", before.GetAttribute(name), part, depth + 1);
+                foreach ((string name, Value part) in Structure.AttributesOf(after).TakeWhile(_ => ++_steps < MaxSteps))
+                    if (name.Length <= MaxNameLength) Compare($"{path}.{name}", before.GetAttribute(name), part, depth + 1);
                 break;
         }
     }
@@ -69,7 +73,7 @@ internal sealed class StateShape
         var meter = Meter.Unlimited();
         for (int index = 0; index < after.End && ++_steps < MaxSteps; index++)
         {
-            if (!after.IsAt(index) || after.KeyAt(index) is not { Ref: not HeapObject } key) continue;
+            if (!after.IsAt(index) || after.KeyAt(index) is not { Ref: not (HeapObject or string { Length: > MaxNameLength }) } key) continue;
             bool isField = key.String is { } name && _literals.Contains(name);
             if (before.TryFind(meter, key, out int found) && found >= 0) Compare(isField ? $"{path}['{key.String}']" : $"{path}[...]", before.ItemAt(found), after.ItemAt(index), depth + 1);
             else if (isField) _findings.Add($"`{path}` lacks the key '{key.String}' in existing instances, but the new code stores it; add it in a @migration");

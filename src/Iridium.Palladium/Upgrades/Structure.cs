@@ -17,6 +17,7 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
 
     private const int BytesPerReference = 16;
 
+    private readonly Dictionary<FunctionBody, bool> _assignsCaptures = [];
     private List<Value> _parts = [];
 
     public override bool IsReading => false;
@@ -95,6 +96,7 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
         var seen = new HashSet<HeapObject>();
         for (var waiting = new Stack<Value>([value]); waiting.TryPop(out Value next);)
         {
+            runner.Charge(1);
             if (next.Ref is not HeapObject { Mark: not HeapObject.Shared } item || !seen.Add(item) || IsAtomic(item)) continue;
             IEnumerable<Value>? parts = item switch
             {
@@ -102,7 +104,7 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
                 InstanceObject when item.Class.FindUserMember("__dataclass_params__").Ref is InstanceObject options && options.GetAttribute("frozen") is { IsBoolean: true, Bits: 1 } => PartsOf(item),
                 InstanceObject { Class: { Module: "functools", Name: "partial" } } partial =>
                     [partial.GetAttribute("func"), partial.GetAttribute("args"), .. Named(partial.GetAttribute("keywords").Ref as DictObject).Select(entry => entry.Value)],
-                FunctionObject function when !AssignsCaptures(function) => function.Cells.Select(cell => cell.Content),
+                FunctionObject function when !AssignsCaptures(function.Body) => function.Cells.Select(cell => cell.Content),
                 _ => null,
             };
             if (parts is null) return false;
@@ -178,6 +180,7 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
         item is ClassObject or ModuleObject or BigIntegerObject or BytesObject or ComplexObject or FunctionObject { Cells.Length: 0 } or FunctionObject { Attributes.Count: > 0 }
         || IsEnumMember(item) || (item.Class.IsBuiltIn ? ImmutableTypes.Contains(item.Class.Name) : ImmutableModules.Contains(item.Class.Module));
 
-    private static bool AssignsCaptures(FunctionObject function) => Array.Exists(EncodedInstruction.AllOf(function.Body), instruction =>
-        instruction.Opcode == Vm.Isa.Opcode.Setcell && (uint)(instruction.A - function.Body.FirstCell) < (uint)function.Cells.Length);
+    private bool AssignsCaptures(FunctionBody body) => _assignsCaptures.TryGetValue(body, out bool known) ? known
+        : _assignsCaptures[body] = Array.Exists(EncodedInstruction.AllOf(body), instruction =>
+            instruction.Opcode == Vm.Isa.Opcode.Setcell && (uint)(instruction.A - body.FirstCell) < (uint)body.Code.Captures.Length);
 }

@@ -17,11 +17,19 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
 {
     private const string Guards = "Put it under `if not upgrading():` or `if __name__ == \"__main__\":`.";
 
+    /// <summary>Reading the thread's clock takes as long as dozens of charges.</summary>
+    private const int ChargesPerCheck = 256;
+
+    /// <summary>It covers .NET's warm-up on a slow machine.</summary>
+    private static readonly TimeSpan BaseTime = TimeSpan.FromSeconds(8);
+
+    private readonly TimeSpan _began = ThreadBackstop.ThreadTime;
     private readonly List<VmEffect> _discarded = [];
 
     /// <summary>The random numbers that the new top-level code got. The old one gets the same, so that only an edit makes the two differ.</summary>
     private readonly Queue<HostReply> _random = [];
     private long _fuelEnd;
+    private uint _charges;
 
     public long FuelUsed { get; private set; }
 
@@ -41,10 +49,19 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
     /// <summary>Gives the next step its own fuel.</summary>
     public void BeginStep() => _fuelEnd = FuelUsed + Math.Min(request.Fuel, long.MaxValue / 4);
 
-    /// <summary>Charges for work that the upgrade does natively.</summary>
+    /// <summary>For the objects that the merge creates. They may take twice the memory limit, because this meter cannot recount.</summary>
+    public Meter Meter => field ??= new Meter(2L * request.Machine.Limits.HeapBytes, seed: 0);
+
+    /// <summary>Charges for work that the upgrade does natively, and for what has been charged to <see cref="Meter"/>.</summary>
     public void Charge(long fuel)
     {
-        if ((FuelUsed += fuel) > _fuelEnd) throw new UpgradeRejection($"Merging the state needs more than {request.Fuel:N0} fuel. Raise the limit for a call, or reduce the state.");
+        if ((FuelUsed += fuel + Meter.TakeDebt()) > _fuelEnd)
+            throw new UpgradeRejection($"Merging the state needs more than {request.Fuel:N0} fuel. Raise the limit for a call, or reduce the state.");
+        if (++_charges % ChargesPerCheck != 0) return;
+        request.CancellationToken.ThrowIfCancellationRequested();
+        // The backstop for work that is charged too little. Copying the heap is not charged, and takes time in proportion to it.
+        if (ThreadBackstop.ThreadTime - _began > BaseTime + TimeSpan.FromMicroseconds(2 * FuelUsed + request.Machine.Values!.Meter.Used / 8))
+            throw new UpgradeRejection("Merging the state takes much longer than its fuel allows. Reduce the state, and please report this as a bug in Iridium.");
     }
 
     /// <summary>Creates a machine at the start of the main module's top-level code.</summary>

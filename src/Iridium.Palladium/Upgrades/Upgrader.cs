@@ -86,8 +86,8 @@ internal sealed class Upgrader
         (int Module, string Name)[] pending = MigrationRunner.FindPending(heaps.Fresh, _link, record);
         DictObject before = ListVariables(record, isNeeded: pending.Length > 0);
 
-        (var variables, var classes) = (new VariableMerger(heaps, record, _report), new ClassMerger(heaps, _report));
-        classes.MapFlags(fresh, _runner);
+        (var variables, var classes) = (new VariableMerger(heaps, record, _report, _runner.Meter), new ClassMerger(heaps, _report, _runner));
+        classes.MapFlags(fresh);
         heaps.MergeMachineState(_runner.MainName);
         variables.MergeState();
         variables.MergeConstants();
@@ -101,7 +101,7 @@ internal sealed class Upgrader
         // A migration needs room for the old and the new form of the state.
         Vm.Isa.Limits limits = _request.Machine.Limits;
         Machine merged = transfer.Run(limits with { HeapBytes = (int)Math.Min(int.MaxValue, 2L * limits.HeapBytes) }, _request.Machine.Id);
-        var program = new MergedProgram(_request, merged, _link, _runner, _report, new ClassChanges(heaps, classes, transfer));
+        var program = new MergedProgram(_request, merged, _link, _runner, _report, new ClassChanges(heaps, classes, transfer, _runner));
         Dictionary<string, Value> old = Structure.Named((DictObject)transfer.CopyOf(before)!).ToDictionary(entry => entry.Name, entry => entry.Value);
         program.Repair(transfer.Copies, [.. heaps.FreshObjects.OfType<HashTable>().Select(transfer.CopyOf).OfType<HeapObject>()]);
         program.Migrate(pending, old);
@@ -118,7 +118,7 @@ internal sealed class Upgrader
         foreach ((int slot, int target) in _link.Working.Globals.Index())
         {
             if (Live.Globals[slot].IsBound && !_link.IsLibrary(target) && !VariableMerger.IsSpecial(_link.NameOf(target)))
-                variables.Set(meter, _link.KeyOf(target), GrowingString.Peek(Live.Globals[slot], meter));
+                variables.Set(meter, _link.KeyOf(target), GrowingString.Peek(Live.Globals[slot], _runner.Meter));
         }
         return variables;
     }

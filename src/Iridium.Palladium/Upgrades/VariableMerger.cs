@@ -10,7 +10,7 @@ namespace Iridium.Palladium.Upgrades;
 internal sealed record RemovedVariable(int Slot, Value Origin, bool IsNew);
 
 /// <summary>Decides for each module variable whether it gets the new value or keeps the program's, and stores the result in the fresh machine.</summary>
-internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, ReportBuilder report)
+internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, ReportBuilder report, Meter strings)
 {
     private readonly Value[] _initial = [.. heaps.Fresh.Globals];
 
@@ -45,7 +45,7 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
         {
             int old = Link.OldSlots[slot].OrderByDescending(one => heaps.Live.Globals[one].IsBound).FirstOrDefault(-1);
             Value live = old < 0 ? default : heaps.Live.Globals[old];
-            if (Link.NameOf(slot) == "__name__" && live.IsBound) Merged[slot] = GrowingString.Peek(live, Meter.Unlimited());
+            if (Link.NameOf(slot) == "__name__" && live.IsBound) Merged[slot] = GrowingString.Peek(live, strings);
             else if (Link.IsLibrary(slot)) MergeLibraryVariable(slot, old, live);
             else if (IsSpecial(Link.NameOf(slot)) && !Link.Old.Has(old, SlotUse.Rebound | SlotUse.Defined)) Merged[slot] = _initial[slot].IsBound ? _initial[slot] : live;
             else if (!Link.New.Binds(slot) && !_initial[slot].IsBound) Remove(slot, old, live);
@@ -59,7 +59,7 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
         foreach ((int slot, int old) in _constants)
         {
             (Value live, Value fresh) = (heaps.Live.Globals[old], _initial[slot]);
-            if (heaps.KeepIfEqual(live, fresh)) Merged[slot] = GrowingString.Peek(live, Meter.Unlimited());
+            if (heaps.KeepIfEqual(live, fresh)) Merged[slot] = GrowingString.Peek(live, strings);
             else if (!Link.IsLibrary(slot)) ReportChange(slot, old, live, fresh);
         }
     }
@@ -88,7 +88,7 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
 
     private void Remove(int slot, int old, Value live)
     {
-        Merged[slot] = GrowingString.Peek(live, Meter.Unlimited());
+        Merged[slot] = GrowingString.Peek(live, strings);
         // The host, or another module, gave the program a variable that neither version binds.
         if (live.IsBound && slot < Link.Working.To.Own.Globals && !IsRetained(old) && !Link.Old.Has(old, SlotUse.Bound | SlotUse.Rebound)) return;
         Value origin = !live.IsBound ? default : WasDefinition(slot, old) ? true : IsUnchanged(slot, old) ? heaps.Structure.Digest(live) : default(Value);
@@ -167,7 +167,7 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
 
     private void KeepState(int slot, int old, Value live)
     {
-        Merged[slot] = GrowingString.Peek(live, Meter.Unlimited());
+        Merged[slot] = GrowingString.Peek(live, strings);
         _state.Add(slot);
         // After `plan = PLANS["free"]`, a function may rebind `plan`. Its current value must not replace the entry of the table.
         if (!IsOwner(slot) || IsRebound(slot, old) && (_insideNewValues.Contains((HeapObject)_initial[slot].Ref!) || heaps.Structure.IsImmutable(_initial[slot]))) return;
@@ -200,7 +200,7 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
     {
         Value fresh = _initial[slot];
         if (!live.IsBound || ValueMachine.AreSame(live, fresh) || live.Ref is HeapObject item && fresh.IsBound && heaps.Definitions.Find(item) == fresh.Ref) return;
-        if (!fresh.IsBound || Link.New.Has(slot, SlotUse.Imported)) Merged[slot] = GrowingString.Peek(live, Meter.Unlimited());
+        if (!fresh.IsBound || Link.New.Has(slot, SlotUse.Imported)) Merged[slot] = GrowingString.Peek(live, strings);
         else if (!IsRebound(slot, old) && heaps.Structure.IsImmutable(live) && heaps.Baseline.IsUnchanged(old)) _constants.Add((slot, old));
         else
         {

@@ -79,4 +79,21 @@ public sealed class CallLimitTests
         Assert.Contains("would be larger", Assert.Throws<InvalidResultException>(() => _program.Call("shared")).Message);
         Assert.Throws<InvalidResultException>(() => _program.Call<JsonElement>("shared"));
     }
+
+    [Fact]
+    public void A_call_that_runs_out_of_fuel_leaves_no_local_decimal_context_behind()
+    {
+        PythonProgram program = PythonScript.Compile("""
+            from decimal import Decimal, getcontext, localcontext
+            getcontext().prec = 5
+            def spin():
+                with localcontext(prec=3):
+                    while True: pass
+            def outer():
+                with localcontext(prec=2), localcontext(prec=1): spin()
+            def third(): return str(Decimal(1) / 3)
+            """).Start(new Limits { Fuel = 100_000 });
+        Assert.Throws<LimitException>(() => program.Call<object>("outer"));
+        Assert.Equal("0.33333", program.Call<string>("third"));
+    }
 }

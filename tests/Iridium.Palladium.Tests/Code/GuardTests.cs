@@ -42,6 +42,8 @@ public sealed class GuardTests
                 return open(path, "rb").read() if os.path.isfile(path) else open(path)
             """, "zones.py"),
         ["slow"] = new("import __main__\nwhile __main__.hangs: pass\nvalue = 7", "slow.py"),
+        ["loader"] = new("def load(name): return __import__(name)", "loader.py"),
+        ["broken"] = new("this is not Python", "broken.py"),
         ["needs_numpy"] = new("import numpy\ndef mean(): numpy.mean([])", "needs_numpy.py"),
         ["plugins.first"] = new("print('first runs')", "plugins/first.py"),
         ["plugins.second"] = new("1 / 0", "plugins/second.py"),
@@ -141,6 +143,13 @@ public sealed class GuardTests
                 except Exception as error: print(type(error).__name__)
             importlib.reload(sys.modules["plugins.first"])
             """));
+
+    [Fact]
+    public void A_string_of_the_script_names_a_module_only_if_the_script_uses_the_function_that_imports()
+    {
+        Assert.Equal("broken\n", Run("import loader\nprint('broken')"));
+        Assert.Equal("first runs\n", Run("from loader import load\nfor name in ['plugins.first']: load(name)"));
+    }
 
     [Fact]
     public void An_import_by_name_that_a_limit_aborted_runs_again()

@@ -54,4 +54,14 @@ public sealed class HostWorkTests
     }
 
     private static Value Evaluate(string expression) => PythonScript.Compile($"value = {expression}").Start().Get<Value>("value");
+
+    [Fact]
+    public void A_traceback_does_not_copy_the_strings_that_variables_are_appending_to()
+    {
+        string variables = string.Concat(Enumerable.Range(0, 100).Select(number => $"\n    v{number} = str(big)\n    v{number} += 'y'"));
+        PythonProgram program = PythonScript.Compile($"def fail():\n    big = 'x' * 1_000_000{variables}\n    raise ValueError(len(v0))").Start();
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        Assert.Contains("1000001", Assert.Throws<UncaughtException>(() => program.Call<object>("fail")).Message, StringComparison.Ordinal);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 50 << 20);
+    }
 }

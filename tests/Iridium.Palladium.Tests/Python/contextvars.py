@@ -39,3 +39,30 @@ async def main():
 
 asyncio.run(main())
 print(tenant.get("unchanged"))
+
+
+def decimal_contexts():
+    import asyncio, contextvars
+    from decimal import Decimal, Context, getcontext, localcontext, setcontext
+
+    async def third(digits):
+        with localcontext(prec=digits):
+            await asyncio.sleep(0)
+            inherited = await asyncio.create_task(precision())
+            return Decimal(1) / 3, inherited
+
+    async def precision():
+        return getcontext().prec
+
+    async def main():
+        print(await asyncio.gather(third(2), third(4)), getcontext().prec)
+        setcontext(Context(prec=7))
+
+    getcontext().prec = 20
+    asyncio.run(main())
+    copied = contextvars.copy_context()
+    copied.run(setcontext, Context(prec=9))
+    print(getcontext().prec, copied.run(getcontext).prec, copied.copy().run(getcontext).prec, contextvars.Context().run(getcontext).prec)
+
+
+decimal_contexts()

@@ -94,6 +94,9 @@ internal sealed class NativeSweep
                 if (!cost.IsTypeError && sample.IsLarge) accepted.Add((place, sample));
             }
         }
+        // A function can need two arguments of one type, as compare_digest does, and reject each of them alone.
+        foreach (Sample sample in IsFull && valid.Length == 2 ? _calls.Large.Except(accepted.Select(one => one.Sample)) : [])
+            if (_calls.Fits(function, 0, sample)) yield return ([sample, sample], Measure(function, [sample, sample], size));
         var pairs = accepted.SelectMany(first => accepted.Where(second => second.Place > first.Place), (first, second) => (first, second)).ToArray();
         // A function that takes anything has thousands of pairs. Those of one kind matter most; of the others some are drawn.
         new Random(pairs.Length).Shuffle(pairs);

@@ -12,6 +12,19 @@ public sealed class HostileUpgradeTests
     public void A_class_that_poses_as_an_enum_cannot_change_the_layout_of_its_objects(string before, string after) =>
         AssertLayoutIsKept($"class A({before}): _member_map_ = {{}}", "A()", $"class A({after}): _member_map_ = {{}}");
 
+    [Theory]
+    [InlineData("T = collections.namedtuple('T', ['a', *NEW], defaults=[0] * len(NEW))")]
+    [InlineData("T = dataclasses.make_dataclass('T', ['a', *[(name, int, 0) for name in NEW]])")]
+    public void New_fields_of_many_objects_are_charged_before_they_are_allocated(string definition)
+    {
+        string source = $"import collections, dataclasses\nNEW = [f'f{{i}}' for i in range(COUNT)]\n{definition}\nheld = []\ndef use(): held.extend([T(1) for _ in range(30_000)])";
+        var program = new UpgradedProgram(source.Replace("COUNT", "0", StringComparison.Ordinal));
+        program.Call("use");
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        Assert.StartsWith("Merging the state", program.Reject(source.Replace("COUNT", "200", StringComparison.Ordinal)), StringComparison.Ordinal);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 90 << 20);
+    }
+
     [Fact]
     public void A_metaclass_cannot_change_its_layout() =>
         AssertLayoutIsKept("class A(type): _member_map_ = {}", "A('B', (), {})", "class A(list): _member_map_ = {}");

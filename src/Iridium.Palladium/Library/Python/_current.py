@@ -1,12 +1,18 @@
 # The state of the running code. It is separate so that logging and contextvars do not bring asyncio into the image.
+from _sys import arithmetic_context
+
 task = None
 
 
 class Variables:
     """The values of context variables. The dict is replaced and never changed, so contexts can share it."""
 
-    def __init__(self, values):
+    def __init__(self, values, arithmetic=None):
         self.values = values
+        self.arithmetic = arithmetic           # the decimal context, which the machine holds while these variables are current
+
+    def copy(self):
+        return Variables(self.values, arithmetic_context() if self is variables else self.arithmetic)
 
 
 variables = Variables({})
@@ -14,4 +20,13 @@ variables = Variables({})
 
 def capture(context):
     """The variables that a task or callback runs with: those of a given context, or a copy of the current ones."""
-    return Variables(variables.values) if context is None else context._holder
+    return variables.copy() if context is None else context._holder
+
+
+def switch(other):
+    """Makes other variables the current ones, and returns those that were."""
+    global variables
+    outer, variables = variables, other
+    if outer is not other:
+        outer.arithmetic = arithmetic_context(other.arithmetic)
+    return outer

@@ -28,7 +28,8 @@ def _run(loop, handle):
     except (KeyboardInterrupt, SystemExit):
         pass                                   # it has failed its task, and must not end the others
     finally:
-        _loop._running, _current.variables = None, variables
+        _loop._running = None
+        _current.switch(variables)
 
 
 def fire(now):

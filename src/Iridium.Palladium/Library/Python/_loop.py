@@ -171,7 +171,7 @@ class Task(Future):
             return
         self._waits_for = None
         self._loop._current = _current.task = self
-        _current.variables = self._variables   # the loop restores them
+        _current.switch(self._variables)       # the loop restores them
         error, self._cancel = self._cancel, None
         try:
             waits = self._coro.send(None) if error is None else self._coro.throw(error)
@@ -365,7 +365,8 @@ class EventLoop:
     def _run_handle(self, handle):
         if handle._cancelled:
             return
-        _current.variables, callback = handle._variables, handle._callback
+        _current.switch(handle._variables)
+        callback = handle._callback
         try:
             callback(*handle._args)
         except (Exception, CancelledError) as error:
@@ -413,7 +414,8 @@ class EventLoop:
                     if main is None or not main.cancel():
                         raise
         finally:
-            _running, _current.variables, self._main = before, variables, None
+            _running, self._main = before, None
+            _current.switch(variables)
 
     def run_until_complete(self, future):
         if _running is not None:

@@ -24,26 +24,27 @@ class Context(MappingMethods):
             raise TypeError(f"a ContextVar key was expected, got {key!r}")
         return self._holder.values[key]
 
-    def copy(self): return _context_of(self._holder.values)
+    def copy(self): return _context_of(self._holder)
 
     def run(self, callable, /, *args, **kwargs):
         if self._is_entered:
             raise RuntimeError(f"cannot enter context: {self!r} is already entered")
-        outer, _current.variables, self._is_entered = _current.variables, self._holder, True
+        outer, self._is_entered = _current.switch(self._holder), True
         try:
             return callable(*args, **kwargs)
         finally:
-            _current.variables, self._is_entered = outer, False
+            _current.switch(outer)
+            self._is_entered = False
 
 
-def _context_of(values):
+def _context_of(holder):
     context = Context()
-    context._holder.values = values
+    context._holder = holder.copy()
     return context
 
 
 def copy_context():
-    return _context_of(_current.variables.values)
+    return _context_of(_current.variables)
 
 
 class Token:

@@ -28,10 +28,19 @@ internal static class SysMembers
         { "copy_iterator", "value, /", static (ref call) =>
             call[0].Ref is IteratorObject iterator ? iterator.Copy() : Value.None },
         { "suggestion", "name, owner, /", Suggest },
+        { "arithmetic_context", "replacement=, /", ArithmeticContext },
         { "caller", "", static (ref call) => call.Machine.CallerModule },
         { "recursion_limit", "", static (ref call) => (long)call.Machine.RecursionLimit },
         { "set_recursion_limit", "limit, /", SetRecursionLimit },
     };
+
+    /// <summary>Returns the decimal context or None, and replaces it if there is an argument. Each task has its own.</summary>
+    private static Value ArithmeticContext(ref NativeCall call)
+    {
+        HeapObject? current = call.Meter.ArithmeticContext;
+        if (call.Has(0)) call.Meter.ArithmeticContext = call[0].Ref as LibraryObject;
+        return current ?? Value.None;
+    }
 
     /// <summary>Finds a special method. The machine's own prelude functions are in no snapshot, so the program gets a copy of one.</summary>
     private static Value Special(ref NativeCall call)

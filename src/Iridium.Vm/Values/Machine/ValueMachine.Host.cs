@@ -69,9 +69,23 @@ public sealed unsafe partial class ValueMachine
     internal void Abandon()
     {
         if (IsReporting) LimitRecursion(RecursionLimit - ReportDepth);
+        NotifyAborted();
         LeaveFrames();
         Stack.AsSpan().Clear();
         (Uncaught, Outcome) = (null, NativeOutcome.Nothing);
         (Stopped, Fault, Request) = (Execution.Stop.Halted, Execution.Fault.None, default);
+    }
+
+    /// <summary>Tells the library's objects in live registers that their call is dropped, innermost first, as <c>with</c> blocks would end.</summary>
+    [Bounded("Only the host causes it, and the stack has at most half the memory limit.")]
+    private void NotifyAborted()
+    {
+        // An exception has already run the handlers.
+        for (int depth = Stopped == Execution.Stop.Raised ? 0 : Depth; depth > 0; depth--)
+        {
+            (FunctionBody body, int instruction, _) = FrameAt(depth);
+            for (int register = CountRegisters(depth) - 1; register >= body.Variables; register--)
+                if (IsLive(body, depth, instruction, register)) (RegisterOf(depth, register).Ref as LibraryObject)?.OnCallAborted(Meter);
+        }
     }
 }

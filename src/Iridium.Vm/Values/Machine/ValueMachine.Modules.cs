@@ -37,7 +37,8 @@ public sealed unsafe partial class ValueMachine
         Modules[number] ??= new ModuleObject(Program.Modules[number].Name, number);
 
     /// <summary>Reads a variable for the program or, if the meter is another one, for a host that must not change the program.</summary>
-    private Value Read(ref Value variable, Meter payer) => payer == Meter ? GrowingString.Finish(ref variable, Meter) : GrowingString.Peek(variable, payer);
+    /// <remarks>The host gets a <see cref="GrowingString"/> as it is. Many can share one long head, so copying all would be unbounded.</remarks>
+    private Value Read(ref Value variable, Meter payer) => payer == Meter ? GrowingString.Finish(ref variable, Meter) : variable;
 
     /// <summary>Replaces the growing strings in the current module's variables by plain ones.</summary>
     internal void FinishStrings()

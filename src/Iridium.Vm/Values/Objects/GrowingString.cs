@@ -28,6 +28,9 @@ internal sealed class GrowingString(string head) : HeapObject(Classes.Object)
     /// <summary>The start of the string, for a preview.</summary>
     public string Head => _head;
 
+    /// <summary>The length in UTF-16 code units.</summary>
+    public int Units => _head.Length + Tail.Length;
+
     /// <summary>Reads a variable, and replaces a growing string in it by a plain one.</summary>
     public static Value Finish(ref Value variable, Meter meter) => variable.Ref is GrowingString growing ? variable = growing.Join(meter) : variable;
 

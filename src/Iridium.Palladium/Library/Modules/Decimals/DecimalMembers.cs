@@ -111,7 +111,7 @@ internal static class DecimalMembers
 
     /// <summary>Returns the program's current context.</summary>
     public static DecimalContext Context(ref NativeCall call) =>
-        (DecimalContext)(call.Meter.ArithmeticContext ??= DecimalModule.NewContext(call.Machine));
+        call.Meter.ArithmeticContext as DecimalContext ?? (DecimalContext)(call.Meter.ArithmeticContext = DecimalModule.NewContext(call.Machine));
 
     private static DecimalObject ChargedSelf(ref NativeCall call) => call.Object<DecimalObject>(0).Charge(call.Meter);
 

@@ -202,5 +202,5 @@ internal sealed class DecimalObject : LibraryObject
         return true;
     }
 
-    private static DecimalContext ContextOf(Meter meter) => (DecimalContext)(meter.ArithmeticContext ??= new DecimalContext(meter));
+    private static DecimalContext ContextOf(Meter meter) => meter.ArithmeticContext as DecimalContext ?? (DecimalContext)(meter.ArithmeticContext = new DecimalContext(meter));
 }

@@ -36,6 +36,11 @@ internal sealed class LocalContext : LibraryObject
         fields.Visit(ref _outer);
     }
 
+    /// <summary>Otherwise all later calls would silently compute with the aborted call's precision.</summary>
+    internal override void OnCallAborted(Meter meter) => Leave(meter);
+
+    private void Leave(Meter meter) => (meter.ArithmeticContext, _outer) = (_outer ?? meter.ArithmeticContext, null);
+
     private static Value Enter(ref NativeCall call)
     {
         LocalContext self = call.Object<LocalContext>(0);
@@ -46,7 +51,7 @@ internal sealed class LocalContext : LibraryObject
 
     private static Value Exit(ref NativeCall call)
     {
-        call.Meter.ArithmeticContext = call.Object<LocalContext>(0)._outer;
+        call.Object<LocalContext>(0).Leave(call.Meter);
         return false;
     }
 }
