@@ -28,7 +28,9 @@ def _reduce_ex(self, protocol, /):
 
 
 def _reduce(self):
-    """Serializers such as PyYAML need the recipes of the library's types. `copy` does not, so other programs are spared them."""
+    """Serializers such as PyYAML need more recipes than `copy` does. Other programs are spared them."""
+    if hasattr(type(self), "_member_map_"):    # an enum, whichever type it mixes in
+        return type(self), (self._value_,)
     for base in type(self).__mro__:
         if recipe := _recipes.get(f"{base.__module__}.{base.__name__}"):
             return recipe(self)
@@ -50,16 +52,6 @@ def _callable(self):
     return self.__name__ if owner is None or type(owner).__name__ == "module" else (getattr, (owner, self.__name__))
 
 
-def _timezone(self):
-    offset = self.utcoffset(None)
-    return type(self), (offset,) if str(self) == str(type(self)(offset)) else (offset, str(self)), None
-
-
-def _context(self):
-    kind, settings = _from_fields("prec rounding Emin Emax capitals clamp")(self)
-    return kind, (*settings, *[[signal for signal, is_set in signals.items() if is_set] for signals in (self.flags, self.traps)])
-
-
 _recipes = {
     "builtins.NotImplementedType": repr,
     "builtins.builtin_function_or_method": _callable,
@@ -67,33 +59,18 @@ _recipes = {
     "builtins.ellipsis": repr,
     "builtins.method": _callable,
     "builtins.range": _from_fields("start stop step"),
-    "collections.Counter": lambda self: (type(self), (dict(self),)),
-    "collections.OrderedDict": lambda self: (type(self), (), _state(self), None, iter(self.items())),
-    "collections.defaultdict": lambda self: (
-        type(self), () if self.default_factory is None else (self.default_factory,), None, None, iter(self.items())),
     "datetime.IsoCalendarDate": lambda self: (tuple, (tuple(self),)),
-    "datetime.date": _from_fields("year month day"),
-    "datetime.datetime": _from_fields("year month day hour minute second microsecond tzinfo"),
-    "datetime.time": _from_fields("hour minute second microsecond tzinfo"),
-    "datetime.timedelta": _from_fields("days seconds microseconds"),
-    "datetime.timezone": _timezone,
-    "decimal.Context": _context,
-    "decimal.Decimal": _from_text,
     "decimal.DecimalTuple": lambda self: (__newobj__, (type(self), *self), None, None, None),
-    "enum.Enum": _from_fields("_value_"),
     "fractions.Fraction": _from_fields("numerator denominator"),
     "ipaddress.IPv4Address": _from_fields("_ip"),
     "ipaddress.IPv4Interface": _from_text,
     "ipaddress.IPv4Network": _from_text,
     "ipaddress.IPv6Address": _from_text,
     "ipaddress.IPv6Network": _from_text,
-    "json.decoder.JSONDecodeError": _from_fields("msg doc pos"),
     "random.Random": lambda self: (type(self), (), self.getstate()),
     "re.RegexFlag": _from_fields("value"),
     "time.struct_time": lambda self: (type(self), (tuple(self),)),
-    "types.GenericAlias": _from_fields("__origin__ __args__"),
     "types.SimpleNamespace": lambda self: (type(self), (), self.__dict__),
-    "zoneinfo.ZoneInfo": _from_fields("key"),
 }
 
 

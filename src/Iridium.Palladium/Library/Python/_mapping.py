@@ -25,23 +25,33 @@ class _SetView:
     def __ge__(self, other): return all(item in self for item in other)
     def __lt__(self, other): return len(self) < len(other) and self <= other
     def __gt__(self, other): return len(self) > len(other) and self >= other
-    def __rsub__(self, other): return {item for item in other if item not in self}
     def isdisjoint(self, other): return not any(item in self for item in other)
 
     __hash__ = None
 
+    @classmethod
+    def _from_iterable(cls, it):
+        return set(it)
+
+    def _as_set(self, other):
+        return other if hasattr(other, "isdisjoint") else self._from_iterable(other)
+
     def __and__(self, other):
-        return {item for item in other if item in self}
+        return self._from_iterable([item for item in other if item in self])
 
     def __or__(self, other):
-        return set(self) | set(other)
+        return self._from_iterable([*self, *other])
 
     def __sub__(self, other):
-        others = other if hasattr(other, "isdisjoint") else set(other)
-        return {item for item in self if item not in others}
+        others = self._as_set(other)
+        return self._from_iterable([item for item in self if item not in others])
+
+    def __rsub__(self, other):
+        return self._from_iterable([item for item in other if item not in self])
 
     def __xor__(self, other):
-        return set(self) ^ set(other)
+        others = self._as_set(other)
+        return (self - others) | (others - self)
 
     __rand__ = __and__
     __ror__ = __or__

@@ -61,9 +61,10 @@ class OrderedDict(dict):
     __init__ = update
 
     def setdefault(self, key, default=None):
-        if key not in self:
-            self[key] = default
-        return self[key]
+        if key in self:
+            return self[key]
+        self[key] = default
+        return default
 
     def pop(self, key, default=_nothing):
         return dict.pop(self, key) if default is _nothing else dict.pop(self, key, default)
@@ -113,8 +114,6 @@ class OrderedDict(dict):
     def copy(self):
         return type(self)(self)
 
-    __copy__ = copy
-
     @classmethod
     def fromkeys(cls, iterable, value=None):
         result = cls()
@@ -150,7 +149,9 @@ class Counter(dict):
         if iterable is None:
             pass
         elif type(iterable) is list or not hasattr(iterable, "items"):
-            for item in count_items(self, iterable):
+            kind = type(self)
+            is_plain = kind is Counter or kind.__setitem__ is dict.__setitem__ and kind.get is dict.get
+            for item in count_items(self, iterable) if is_plain else iterable:
                 self[item] = self.get(item, 0) + 1
         elif self:
             for key, count in iterable.items():
@@ -257,11 +258,6 @@ class Counter(dict):
     def __neg__(self):
         return Counter() - self
 
-    def _become(self, counts):
-        self.clear()
-        dict.update(self, counts)
-        return self
-
     def _drop_exhausted(self):
         for key in [key for key, count in self.items() if not count > 0]:
             del self[key]
@@ -278,7 +274,13 @@ class Counter(dict):
         return self._drop_exhausted()
 
     def __ior__(self, other):
-        return self._become(self | Counter(other))
+        for key, count in other.items():
+            if count > self[key]:
+                self[key] = count
+        return self._drop_exhausted()
 
     def __iand__(self, other):
-        return self._become(self & (other if isinstance(other, Counter) else Counter(other)))
+        for key, count in self.items():
+            if other[key] < count:
+                self[key] = other[key]
+        return self._drop_exhausted()

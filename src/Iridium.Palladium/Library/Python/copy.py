@@ -14,7 +14,7 @@ _nothing = object()
 _constants = {str, int, float, bool, type(None), type(...), type(NotImplemented), complex, bytes, type, range,
               property, type(lambda: 0), type(len)}
 _moving = ("generator", "coroutine", "async_generator", "module", "frame", "traceback", "memoryview", "mappingproxy",
-           "dict_keys", "dict_values", "dict_items")
+           "property", "dict_keys", "dict_values", "dict_items")
 
 
 def copy(x):
@@ -78,6 +78,8 @@ def replace(obj, /, **changes):
 def _rebuilt(x, copied, memo):
     if iterator := copy_iterator(x):
         return iterator
+    if type(x).__module__ in ("datetime", "zoneinfo") and not hasattr(x, "__dict__") and type(x) not in dispatch_table:
+        return x                               # immutable, and not of a subclass
     if (state := plain_state(x)) is not None and type(x) not in dispatch_table:
         result = memo[id(x)] = object.__new__(type(x))
         names, values = state
@@ -104,9 +106,13 @@ def _by_recipe(x, copied, memo, make, arguments, state=None, items=None, pairs=N
 def _recipe(x):
     """The default `__reduce__` result: a constructor call, the state, the items and the pairs."""
     kind = type(x)
+    for base in kind.__mro__:
+        module, recipe = _library_recipes.get(base.__name__, (None, None))
+        if recipe and base.__module__ == module:
+            return recipe(x, base)
+        if base.__name__ in _moving and base.__module__ in ("builtins", "types"):
+            raise TypeError(f"cannot pickle '{kind.__name__}' object")
     has_attributes = hasattr(x, "__dict__") or hasattr(kind, "__slots__")
-    if kind.__name__ in _moving and kind.__module__ in ("builtins", "types"):
-        raise TypeError(f"cannot pickle '{kind.__name__}' object")
     if kind is type(_recipe.__get__(kind)):
         return kind, (x.__func__, x.__self__)
     if kind is slice:
@@ -118,7 +124,7 @@ def _recipe(x):
         if isinstance(x, (ImportError, AttributeError)):
             state |= {name: getattr(x, name) for name in ("name", "path") if getattr(x, name, None) is not None}
         return (kind, args, state) if state else (kind, args)
-    state = (special(x, "__getstate__") or _state)(x)
+    state = _own_state(x)
     if isinstance(x, (set, frozenset, bytearray)):
         return kind, ([*x],), state
     if isinstance(x, deque):
@@ -140,8 +146,56 @@ def _recipe(x):
     elif hasattr(kind, "__next__"):
         raise TypeError(f"cannot copy '{kind.__name__}' object in Iridium: use itertools.tee, or a list")
     else:
-        return kind.__name__                   # an immutable library object, such as a date
+        return kind.__name__                   # an immutable library object
     return *call, state, iter(x) if isinstance(x, list) else None, iter(x.items()) if isinstance(x, dict) else None
+
+
+def _fields(x, base, names):
+    """Reads through the base class, because a subclass can redefine a field, as in `days` without the weeks."""
+    return tuple([getattr(base, name).__get__(x) for name in names.split()])
+
+
+def _moment(x, base):
+    day = _fields(x, base, "year month day") if base.__name__ == "datetime" else ()
+    fields = day + _fields(x, base, "hour minute second microsecond tzinfo")
+    return (_second_occurrence, (type(x), *fields)) if x.fold else (type(x), fields)
+
+
+def _second_occurrence(kind, *fields):
+    return kind(*fields, fold=1)
+
+
+def _timezone(x, base):
+    offset, name = x.utcoffset(None), base.__str__(x)
+    return type(x), (offset,) if name == str(base(offset)) else (offset, name), None
+
+
+def _context(x, base):
+    signals = [[signal for signal, is_set in signals.items() if is_set] for signals in (x.flags, x.traps)]
+    return type(x), (x.prec, x.rounding, x.Emin, x.Emax, x.capitals, x.clamp, *signals)
+
+
+# The library's types whose value is not in their attributes, or that CPython rebuilds with their constructor.
+_library_recipes = {
+    "Context": ("decimal", _context),
+    "Counter": ("collections", lambda x, base: (type(x), (dict(x),))),
+    "Decimal": ("decimal", lambda x, base: (type(x), (base.__str__(x),))),
+    "GenericAlias": ("types", lambda x, base: (type(x), (x.__origin__, x.__args__))),
+    "JSONDecodeError": ("json.decoder", lambda x, base: (type(x), (x.msg, x.doc, x.pos))),
+    "OrderedDict": ("collections", lambda x, base: (type(x), (), _own_state(x), None, iter(x.items()))),
+    "ZoneInfo": ("zoneinfo", lambda x, base: (type(x), (x.key,))),
+    "date": ("datetime", lambda x, base: (type(x), _fields(x, base, "year month day"))),
+    "datetime": ("datetime", _moment),
+    "defaultdict": ("collections", lambda x, base: (
+        type(x), () if x.default_factory is None else (x.default_factory,), None, None, iter(x.items()))),
+    "time": ("datetime", _moment),
+    "timedelta": ("datetime", lambda x, base: (type(x), _fields(x, base, "days seconds microseconds"))),
+    "timezone": ("datetime", _timezone),
+}
+
+
+def _own_state(x):
+    return (special(x, "__getstate__") or _state)(x)
 
 
 def _state(x):

@@ -297,7 +297,7 @@ class Fraction(Rational):
     __ge__ = _compare(lambda a, b: a >= b)
 
     def __copy__(self):
-        return self
+        return self if type(self) is Fraction else type(self)(self._numerator, self._denominator)
 
     def __deepcopy__(self, memo):
-        return self
+        return Fraction.__copy__(self)

@@ -13,11 +13,11 @@ def _kind(values):
     kind = int
     for value in values:
         other = type(value)
-        if other is bool or other is kind or issubclass(other, int):
+        if other is bool or other is int or issubclass(kind, other):
             continue
-        if kind is int or issubclass(other, kind) or issubclass(other, float) and hasattr(kind, "denominator"):
+        if issubclass(kind, int) or issubclass(other, kind) or issubclass(other, float) and hasattr(kind, "denominator"):
             kind = other
-        elif not issubclass(kind, other) and not (issubclass(kind, float) and hasattr(other, "denominator")):
+        elif not issubclass(other, int) and not (issubclass(kind, float) and hasattr(other, "denominator")):
             raise TypeError(f"don't know how to coerce {kind.__name__} and {other.__name__}")
     return kind
 
@@ -40,10 +40,11 @@ def _sum(ratios):
 
 
 def _made(kind, numerator, denominator):
-    if kind is int or kind is float:
-        whole = kind is int and numerator % denominator == 0
-        return numerator // denominator if whole else numerator / denominator
-    return kind(numerator) / kind(denominator)
+    if issubclass(kind, int):
+        return numerator / denominator if numerator % denominator else kind(numerator // denominator)
+    if issubclass(kind, float):
+        return kind(numerator / denominator)
+    return kind(numerator, denominator) if hasattr(kind, "denominator") else kind(numerator) / kind(denominator)
 
 
 def _listed(data, name, least=1):

@@ -190,9 +190,11 @@ internal static class DequeMembers
     private static Value Copy(ref NativeCall call)
     {
         DequeObject deque = Self(ref call);
-        return deque.Class.IsBuiltIn ? CreateLike(ref call, deque.ToArray(call.Meter))
-            : call.Call(deque.Class, deque, deque.MaxLength < 0 ? Value.None : deque.MaxLength);
+        return deque.Class.IsBuiltIn ? CreateLike(ref call, deque.ToArray(call.Meter)) : CreateSubclass(ref call, deque);
     }
+
+    private static Value CreateSubclass(ref NativeCall call, DequeObject items) =>
+        items.MaxLength < 0 ? call.Call(Self(ref call).Class, items) : call.Call(Self(ref call).Class, items, items.MaxLength);
 
     private static Value Multiply(ref NativeCall call) => Repetition.TryCount(call[1], out long count)
         ? CreateLike(ref call, SequenceItems.Repeat(ref call, Self(ref call).ToArray(call.Meter), count))
@@ -206,13 +208,13 @@ internal static class DequeMembers
         return deque;
     }
 
-    /// <summary>Creates a deque with the same maximum length.</summary>
+    /// <summary>Creates a deque with the same class and maximum length.</summary>
     private static Value CreateLike(ref NativeCall call, ReadOnlySpan<Value> items)
     {
         var made = new DequeObject(DequeObject.Type) { MaxLength = Self(ref call).MaxLength };
         call.Work(items.Length / 8);
         made.Fill(call.Meter, Last(made.MaxLength, items));
-        return made;
+        return Self(ref call).Class.IsBuiltIn ? made : CreateSubclass(ref call, made);
     }
 
     private static ReadOnlySpan<Value> Last(long max, ReadOnlySpan<Value> items) =>

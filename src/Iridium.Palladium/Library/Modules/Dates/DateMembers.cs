@@ -28,7 +28,8 @@ internal static class DateMembers
             { "timetuple", "self, /", (ref NativeCall call) => FieldTuple.Of(call.Meter, Moment(ref call), -1) },
             { "strftime", "self, format", Format },
             { "__format__", "self, format, /", DateClasses.Format },
-            { "__str__", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).Text) },
+            { "__str__", "self, /", (ref NativeCall call) =>
+                Self(ref call).Class.IsBuiltIn ? call.NewString(Self(ref call).Text) : DateClasses.CallIsoFormat(ref call) },
             { "__repr__", "self, /", Describe },
             { "replace", "self, year=, month=, day=", Replace },
             { "__replace__", "self, year=, month=, day=", Replace },

@@ -25,7 +25,8 @@ internal static class TimeMembers
             { "fold", (ref NativeCall call) => Self(ref call).IsSecond ? 1 : 0 },
             { "isoformat", "self, timespec='auto'", (ref NativeCall call) =>
                 call.NewString(Text(Self(ref call), call.String(1))) },
-            { "__str__", "self, /", (ref NativeCall call) => call.NewString(Text(Self(ref call), "auto")) },
+            { "__str__", "self, /", (ref NativeCall call) =>
+                Self(ref call).Class.IsBuiltIn ? call.NewString(Text(Self(ref call), "auto")) : DateClasses.CallIsoFormat(ref call) },
             { "__repr__", "self, /", Describe },
             { "strftime", "self, format", Format },
             { "__format__", "self, format, /", DateClasses.Format },

@@ -27,7 +27,7 @@ internal static class DictMembers
             { "__ror__", "self, value, /", static (ref call) => Merge(ref call, call[1], call[0]) },
             { "__ior__", "self, value, /", static (ref call) => Update(ref call, Self(ref call), call[1], call[0]) },
             { "clear", "self, /", Clear },
-            { "copy", "self, /", static (ref call) => Copy(call.Meter, Self(ref call)) },
+            { "copy", "self, /", static (ref call) => CopyAsSeen(ref call, Self(ref call)) },
             { "get", "self, key, default=None, /", Get },
             { "items", "self, /", static (ref call) => new DictViewObject(DictViewObject.Pairs, Self(ref call)) },
             { "keys", "self, /", static (ref call) => new DictViewObject(DictViewObject.Keys, Self(ref call)) },
@@ -75,7 +75,7 @@ internal static class DictMembers
     /// <summary>Adds the items of a dict, or pairs.</summary>
     private static Value Update(ref NativeCall call, DictObject dict, Value source, Value result)
     {
-        if (source.Ref is DictObject more && (more.Class.IsBuiltIn || call.Machine.FindMember(source, "keys").Ref is NativeFunction))
+        if (source.Ref is DictObject more && IteratesAsDict(ref call, more))
         {
             if (dict.TryCopyFrom(call.Meter, more)) return result;
             call.Work(HashTable.LookupFuel * more.Count);
@@ -110,6 +110,17 @@ internal static class DictMembers
                 return call.Defer("dict_fill", dict, new ListObject(call.Meter, pairs[index..]), result);
         }
         return result;
+    }
+
+    /// <summary>As in CPython, a subclass is read through <c>keys</c> and <c>__getitem__</c> only if it overrides <c>__iter__</c>.</summary>
+    private static bool IteratesAsDict(ref NativeCall call, DictObject dict) =>
+        dict.Class.IsBuiltIn || call.Machine.FindMember(dict, "__iter__").Ref is NativeFunction;
+
+    private static Value CopyAsSeen(ref NativeCall call, DictObject dict)
+    {
+        if (dict.Count == 0 || IteratesAsDict(ref call, dict)) return Copy(call.Meter, dict);
+        var copy = new DictObject(call.Meter);
+        return call.Defer("dict_fill", copy, dict, copy);
     }
 
     public static DictObject Copy(Meter meter, DictObject dict)
@@ -204,6 +215,12 @@ internal static class DictMembers
     private static Value Merge(ref NativeCall call, Value left, Value right)
     {
         if (left.Ref is not DictObject first || right.Ref is not DictObject) return SingletonObject.NotImplemented;
+        if (first.Count > 0 && !IteratesAsDict(ref call, first))
+        {
+            var copy = new DictObject(call.Meter);
+            call.Defer("dict_fill", copy, first, copy);
+            return call.Machine.TryDeferred("dict_fill_named", copy, right);
+        }
         DictObject merged = Copy(call.Meter, first);
         return Update(ref call, merged, right, merged);
     }
