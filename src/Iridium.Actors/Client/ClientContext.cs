@@ -87,7 +87,8 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
         }
         catch (Exception unsendable) when (unsendable is ProgramError or NotSupportedException or InvalidOperationException or System.Text.Json.JsonException)
         {
-            throw new ArgumentException($"An argument cannot be sent: {unsendable.Message}", nameof(arguments), unsendable);
+            string reason = unsendable is ProgramError rejected ? DataWriter.ReasonOf(rejected) : unsendable.Message;
+            throw new ArgumentException($"An argument cannot be sent: {reason}", nameof(arguments), unsendable);
         }
     }
 

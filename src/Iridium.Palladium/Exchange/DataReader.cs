@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Numerics;
+using Iridium.Palladium.Library.Modules.Dates;
 using Iridium.Vm.Image;
 using Iridium.Vm.Values;
 
@@ -19,12 +20,13 @@ internal sealed class DataReader : IFieldVisitor
     private readonly Func<string, ClassObject?> _find;
     private readonly ProgramCode? _image;
     private Dictionary<string, ClassObject?>? _classes;
+    private ListObject? _zoneOwners;
 
     /// <summary>Whether instances are read in their <see cref="PublicForm"/>.</summary>
     private bool _isPublic;
 
-    /// <summary>The class of the first instance that has no public form.</summary>
-    private string? _opaque;
+    /// <summary>The error for the first value that has no public form.</summary>
+    private InvalidCastException? _rejection;
 
     private DataReader(Meter meter, ReadOnlyMemory<byte> bytes, Func<string, ClassObject?> find, ProgramCode? image)
     {
@@ -71,7 +73,7 @@ internal sealed class DataReader : IFieldVisitor
         {
             var reader = new DataReader(meter, bytes, _ => null, image: null) { _isPublic = isPublic };
             Value value = reader.ReadAll();
-            return reader._opaque is null ? value : throw PublicForm.Opaque(reader._opaque);
+            return reader._rejection is null ? value : throw reader._rejection;
         }
         catch (Exception exceeded) when (Meter.FaultOf(exceeded) is not null)
         {
@@ -122,6 +124,7 @@ internal sealed class DataReader : IFieldVisitor
             case DataTag.Set or DataTag.FrozenSet: return ReadSet(tag == DataTag.FrozenSet);
             case DataTag.Library: return ReadLibraryObject();
             case DataTag.Instance: return ReadInstance();
+            case DataTag.Zone: return ReadZone() is { } zone ? _meter.TakeObject(zone) : default(Value);
             case DataTag.Member:
                 ClassObject? type = FindClass(_from.Text());
                 string name = _from.Text();
@@ -144,8 +147,10 @@ internal sealed class DataReader : IFieldVisitor
     private DictObject ReadDict(ClassObject type)
     {
         var dict = new DictObject(_meter, type);
-        for (int count = _from.Count(); count > 0; count--)
+        int count = _from.Count();
+        for (int index = 0; index < count; index++)
             if (!dict.TrySet(_meter, Read(), Read())) throw _from.Invalid("a key with user-defined equality");
+        if (_isPublic && dict.Count < count) _rejection ??= PublicForm.EqualKeys();
         return dict;
     }
 
@@ -168,6 +173,24 @@ internal sealed class DataReader : IFieldVisitor
         return item;
     }
 
+    private ZoneObject? ReadZone()
+    {
+        _zoneOwners ??= new ListObject(_meter);
+        int number = _from.Number(_zoneOwners.Count, "the number of a zone");
+        if (number == _zoneOwners.Count) _zoneOwners.Add(_meter, ReadHidden());
+        _meter.Loop(Classes.Of(_zoneOwners[number]).Mro.Length);
+        return ZoneData.Rebuild(_zoneOwners[number], Read().Ref as ListObject ?? throw _from.Invalid("a zone without results"));
+    }
+
+    /// <summary>Reads a value that the host will not see, and that therefore needs no public form.</summary>
+    private Value ReadHidden()
+    {
+        (bool wasPublic, _isPublic) = (_isPublic, false);
+        Value value = Read();
+        _isPublic = wasPublic;
+        return value;
+    }
+
     private Value ReadInstance()
     {
         string name = _from.Text();
@@ -175,7 +198,7 @@ internal sealed class DataReader : IFieldVisitor
         int count = _from.Count();
         _meter.Loop(type?.Mro.Length ?? 0);
         // The sender chooses the name, which here may stand for a type whose objects have another representation, such as list.
-        if (type is not { IsBuiltIn: false } || type.Layout != Classes.Object) return ReadRecord(name, count);
+        if (type is not { IsBuiltIn: false } || type.Layout is var layout && layout != Classes.Object && layout != ZoneObject.BaseType) return ReadRecord(name, count);
         _meter.Take(InstanceObject.BytesFor(type));
         var instance = new InstanceObject(type);
         for (; count > 0; count--)
@@ -197,15 +220,9 @@ internal sealed class DataReader : IFieldVisitor
         {
             string name = ReadName();
             if (!_isPublic || PublicForm.IsPublic(name)) record.Set(_meter, name, Read());
-            else
-            {
-                // What a private attribute holds needs no public form.
-                _isPublic = false;
-                (hidden ??= new DictObject(_meter)).Set(_meter, name, Read());
-                _isPublic = true;
-            }
+            else (hidden ??= new DictObject(_meter)).Set(_meter, name, ReadHidden());
         }
-        if (className == "UUID" && UuidText(record.Get("int")) is { } uuid) return uuid;
+        if (className == "UUID" && PublicForm.UuidText(record.Get("int")) is { } uuid) return uuid;
         if (hidden is null) return record;
         if (PublicForm.FractionText(className, hidden.Get) is { } fraction)
         {
@@ -213,15 +230,8 @@ internal sealed class DataReader : IFieldVisitor
             return fraction;
         }
         if (record.Count > 0) return record;
-        _opaque ??= className;
+        _rejection ??= PublicForm.Opaque(className);
         return Value.None;
-    }
-
-    /// <summary>A receiver without the class <c>uuid.UUID</c>, such as C# or JSON, gets the usual string form.</summary>
-    private static string? UuidText(Value number)
-    {
-        BigInteger bits = number.IsInteger ? number.Bits : (number.Ref as BigIntegerObject)?.Number ?? -1;
-        return bits.Sign >= 0 && bits <= UInt128.MaxValue ? Guid.Parse($"{(UInt128)bits:x32}").ToString() : null;
     }
 
     // Do not intern the name: a program chooses it, and it would never be freed.

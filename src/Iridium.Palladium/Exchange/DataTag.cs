@@ -21,6 +21,9 @@ internal enum DataTag : byte
 
     /// <summary>A member of an enum.</summary>
     Member = 19,
+
+    /// <summary>The user-defined zone of a time: its number, the <c>tzinfo</c> if that number is new, and its results for that time.</summary>
+    Zone = 20,
 }
 
 /// <summary>The library types whose instances are plain data.</summary>

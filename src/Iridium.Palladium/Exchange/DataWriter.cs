@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Numerics;
+using Iridium.Palladium.Library.Modules.Dates;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Exchange;
@@ -15,6 +16,9 @@ internal sealed class DataWriter : IFieldVisitor
     private readonly ByteWriter _to = new(capacity: 32);
     private readonly int _maxBytes;
     private int _depth;
+
+    /// <summary>Times in one zone must still share it on arrival, because they are then compared and subtracted by local time.</summary>
+    private Dictionary<object, int>? _zoneNumbers;
 
     /// <summary>Deleted entries and attributes that were passed over. They write nothing, but take time, so they count as length.</summary>
     private long _skipped;
@@ -50,6 +54,9 @@ internal sealed class DataWriter : IFieldVisitor
             return null;
         }
     }
+
+    /// <summary>Returns why a value was rejected, without the name of the exception's type.</summary>
+    public static string ReasonOf(ProgramError rejected) => rejected.Raised.Arguments.Items is [{ String: { } reason }] ? reason : rejected.Message;
 
     public int ValidateLength(int length, int used) => length;
 
@@ -101,14 +108,11 @@ internal sealed class DataWriter : IFieldVisitor
             case TupleObject tuple: WriteItems(DataTag.Tuple, tuple.Items); break;
             case SetObject set: WriteKeys(set); break;
             case DictObject dict: WriteDict(dict); break;
-            case LibraryObject item when DataTypes.NameOf(item.Class) is { } name:
-                Tag(DataTag.Library);
-                _to.Text(name);
-                item.VisitFields(this);
-                break;
+            case ProgramZone zone: WriteZone(zone); break;
+            case LibraryObject item when DataTypes.NameOf(item.Class.IsBuiltIn ? item.Class : item.Class.Layout) is { } name: WriteLibraryObject(item, name); break;
             case InstanceObject instance: WriteInstance(instance); break;
             case HeapObject item:
-                throw new ProgramError(ErrorKind.TypeError, $"a {item.Class.Name} cannot be sent: send numbers, strings, lists, dicts or dataclasses");
+                throw new ProgramError(ErrorKind.TypeError, $"'{item.Class.Name}' objects are not plain data; send numbers, strings, lists, dicts or dataclasses");
             default: WriteNumber(value); break;
         }
     }
@@ -166,15 +170,40 @@ internal sealed class DataWriter : IFieldVisitor
         }
     }
 
+    /// <summary>Writes an instance of a subclass as its base value, unless it is a member of an enum that the receiver might define too.</summary>
+    private void WriteLibraryObject(LibraryObject item, string typeName)
+    {
+        if (item.Attributes is { } attributes && attributes.Get("_value_").IsBound && attributes.Get("_name_").String is { Length: <= MemberObject.MaxNameLength } member)
+            StartMember(item.Class, member);
+        Tag(DataTag.Library);
+        _to.Text(typeName);
+        (item is DateTimeObject moment ? ZoneData.WithRegion(moment) : item).VisitFields(this);
+    }
+
+    private void WriteZone(ProgramZone zone)
+    {
+        Tag(DataTag.Zone);
+        _zoneNumbers ??= new Dictionary<object, int>(ReferenceEqualityComparer.Instance);
+        bool isNew = _zoneNumbers.TryAdd(zone.Visible.Ref!, _zoneNumbers.Count);
+        _to.Number(_zoneNumbers[zone.Visible.Ref!]);
+        if (isNew) Write(ZoneData.OwnerOf(zone));
+        WriteItems(DataTag.List, ZoneData.ResultsOf(zone));
+    }
+
+    private void StartMember(ClassObject type, string name)
+    {
+        Tag(DataTag.Member);
+        _to.Text(type.Name);
+        _to.Text(name);
+    }
+
     /// <summary>Writes an instance with its class name, because the receiver might define the same class.</summary>
     private void WriteInstance(InstanceObject instance)
     {
         Value content = instance.GetAttribute("_value_");
         if (content.IsBound && instance.GetAttribute("_name_").String is { } member)
         {
-            Tag(DataTag.Member);
-            _to.Text(instance.Class.Name);
-            _to.Text(member);
+            StartMember(instance.Class, member);
             Visit(ref content);
             return;
         }
@@ -189,7 +218,7 @@ internal sealed class DataWriter : IFieldVisitor
             return;
         }
         Tag(DataTag.Instance);
-        _to.Text(instance.Class.Name);
+        _to.Text(PublicForm.NameOf(instance.Class));
         (string Name, Value Value)[] members = [.. AttributesOf(instance)];
         _to.Number(members.Length);
         _skipped += 16L * Math.Max(0, (instance.Attributes?.End ?? 0) - members.Length);

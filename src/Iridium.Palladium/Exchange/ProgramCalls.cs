@@ -263,7 +263,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         }
         catch (ProgramError wrong)
         {
-            throw new InvalidCastException(wrong.Message, wrong);
+            throw new InvalidCastException(DataWriter.ReasonOf(wrong), wrong);
         }
     }
 

@@ -48,7 +48,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         {
             if (Depth == MaxDepth) throw TooDeep();
             value = value.Ref is Library.Modules.Programs.HostObject item ? item.Fields : ContentOf(value);
-            if (value.Ref is InstanceObject instance && TextOfFraction(instance) is { } fraction) value = fraction;
+            if (value.Ref is InstanceObject instance && PublicText(instance) is { } text) value = text;
             BytesLeft.Value -= ValueBytes + (value.String?.Length ?? value.Object?.Size ?? 0);
             if (value.Ref is InstanceObject { Attributes: { } attributes }) BytesLeft.Value -= attributes.Size + KeyLengths(attributes);
             if (value.Ref is DecimalObject number) ChargeDigits(number);
@@ -56,9 +56,9 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             return BytesLeft.Value >= 0 ? value : throw new InvalidCastException($"The copy would be larger than {MaxBytes} bytes.");
         }
 
-        public string? TextOfFraction(InstanceObject instance)
+        public string? PublicText(InstanceObject instance)
         {
-            string? text = PublicForm.FractionText(instance.Class.Name, instance.GetAttribute);
+            string? text = PublicForm.TextOf(instance);
             if (text is not null) BytesLeft.Value -= (long)text.Length * text.Length / 256;
             return text;
         }
@@ -84,7 +84,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         catch (Exception invalid) when (invalid is ArgumentException or OverflowException or InvalidOperationException or ProgramError)
         {
             // Such as two keys that are equal in .NET, or a time zone offset that .NET cannot hold.
-            throw new InvalidCastException($"{Describe(value)} has no counterpart in .NET: {invalid.Message}", invalid);
+            throw new InvalidCastException($"{Describe(value)} has no counterpart in .NET: {(invalid is ProgramError raised ? DataWriter.ReasonOf(raised) : invalid.Message)}", invalid);
         }
     }
 
@@ -163,6 +163,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             case BigIntegerObject big: return big.Number;
             case ListObject list: return ToObjects(list.Items, walk);
             case TupleObject tuple: return ToObjects(tuple.Items, walk);
+            case DequeObject deque: return ToObjects(deque.ToArray(Meter.Unlimited()), walk);
             case BytesObject bytes: return bytes.Bytes.ToArray();
             case DateTimeObject { Offset: { } offset } time:
                 return new DateTimeOffset(time.Microseconds * TimeSpan.TicksPerMicrosecond, new TimeSpan(offset * TimeSpan.TicksPerMicrosecond));
@@ -224,7 +225,10 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             case BytesObject bytes: json.WriteBase64StringValue(bytes.Bytes); break;
             case DateTimeObject time: json.WriteStringValue(IsoText.Of(time, 'T', "auto")); break;
             case DayObject day: json.WriteStringValue(day.Text); break;
-            case TimeObject time: json.WriteStringValue(new TimeOnly(time.Microseconds * TimeSpan.TicksPerMicrosecond).ToString("O", CultureInfo.InvariantCulture)); break;
+            case TimeObject time:
+                string clock = new TimeOnly(time.Microseconds * TimeSpan.TicksPerMicrosecond).ToString("O", CultureInfo.InvariantCulture);
+                json.WriteStringValue(time.Offset is { } offset ? clock + IsoText.Offset(offset) : clock);
+                break;
             case TimeDeltaObject duration: json.WriteStringValue(Ticks(duration).ToString("c", CultureInfo.InvariantCulture)); break;
             case DecimalObject { IsFinite: true } number: json.WriteRawValue(TextOf(number)); break;
             case DecimalObject number: json.WriteStringValue(TextOf(number)); break;
@@ -234,16 +238,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
                     if (set.IsAt(index)) WriteJson(json, set.KeyAt(index), walk.Deeper);
                 json.WriteEndArray();
                 break;
-            case DictObject dict:
-                json.WriteStartObject();
-                for (int index = 0; index < dict.End; index++)
-                {
-                    if (!dict.IsAt(index)) continue;
-                    json.WritePropertyName(Fitting(json, KeyOf(dict.KeyAt(index), walk)));
-                    WriteJson(json, dict.ItemAt(index), walk.Deeper);
-                }
-                json.WriteEndObject();
-                break;
+            case DictObject dict: WriteEntries(json, dict, walk); break;
             case InstanceObject instance when HasContent(instance): WriteJson(json, value, walk.Deeper); break;
             case InstanceObject instance:
                 json.WriteStartObject();
@@ -288,6 +283,21 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         json.WriteEndArray();
     }
 
+    private static void WriteEntries(Utf8JsonWriter json, DictObject dict, Walk walk)
+    {
+        HashSet<string>? names = HasStringKeys(dict) ? null : [];
+        json.WriteStartObject();
+        for (int index = 0; index < dict.End; index++)
+        {
+            if (!dict.IsAt(index)) continue;
+            string name = Fitting(json, KeyOf(dict.KeyAt(index), walk));
+            if (names?.Add(name) == false) throw PublicForm.EqualKeys();
+            json.WritePropertyName(name);
+            WriteJson(json, dict.ItemAt(index), walk.Deeper);
+        }
+        json.WriteEndObject();
+    }
+
     private static string KeyOf(Value key, Walk walk)
     {
         key = PlainData.Unwrap(key);
@@ -297,7 +307,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             BigIntegerObject big => DigitsOf(big, walk),
             DecimalObject number => TextOf(walk.ChargeDigits(number)),
             DayObject day => day is DateTimeObject time ? IsoText.Of(time, 'T', "auto") : day.Text,
-            InstanceObject instance when walk.TextOfFraction(instance) is { } fraction => fraction,
+            InstanceObject instance when walk.PublicText(instance) is { } text => text,
             HeapObject => throw new InvalidCastException($"A key that is a {Classes.Of(key).FullName} has no .NET equivalent: use a str or an int."),
             _ => key.ToString(),
         };

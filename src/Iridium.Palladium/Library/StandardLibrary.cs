@@ -63,7 +63,8 @@ public sealed class StandardLibrary : ILibrary
     internal bool IsInternalModule(string name) =>
         name is ['_', not '_', ..] and not ("_collections" or "_heapq" or "_operator" or "_thread");
 
-    bool ILibrary.IsData(ClassObject type) => Exchange.DataTypes.NameOf(type) is not null;
+    /// <remarks>Of a program's time zone, only a part of bounded size is copied; see <see cref="Exchange.ZoneData"/>.</remarks>
+    bool ILibrary.IsData(ClassObject type) => Exchange.DataTypes.NameOf(type) is not null && type != Library.Modules.Dates.ProgramZone.Type;
 
     string? ILibrary.NoteOnAttribute(Value target, string name) =>
         name.Length < MaxNameLength && UnsupportedApis.HasAttribute(target, name) ? UnsupportedApis.Note : null;

@@ -20,6 +20,16 @@ internal sealed class ProgramZone(Value owner) : ZoneObject(Type)
 
     public override Value Visible => _owner;
 
+    /// <summary>The result of <c>tzname</c>, or null if there is none or the method failed.</summary>
+    public string? KnownName => _results?.Count > 2 ? PlainData.Unwrap(_results[2]).String : null;
+
+    /// <summary>Creates a zone whose results were obtained in another program.</summary>
+    public static ProgramZone WithResults(Value owner, ListObject results) => new(owner) { _results = results };
+
+    /// <summary>The result of <c>utcoffset</c> or <c>dst</c> at an index of the results, or null if there is none or the method failed.</summary>
+    public long? KnownDuration(int index) =>
+        _results?.Count > index && _results[index].Ref is TimeDeltaObject duration && Int128.Abs(duration.Total) < TimeDeltaObject.Day ? (long)duration.Total : null;
+
     /// <summary>Completes a call with a new time after querying its zone.</summary>
     public Value QueryZone(ref NativeCall call, LibraryObject made)
     {
