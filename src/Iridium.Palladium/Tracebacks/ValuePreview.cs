@@ -1,5 +1,7 @@
 using System.Text;
+using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library.Formatting;
+using Iridium.Palladium.Library.Modules.Dates;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tracebacks;
@@ -24,6 +26,35 @@ internal sealed class ValuePreview(ValueMachine machine, Func<InstanceObject, (s
         new ValuePreview(machine, stateOf).Format(value);
 
     private static ReadOnlySpan<char> Clipped(string name) => name.AsSpan(0, Math.Min(name.Length, 2 * MaxCharacters));
+
+    private static Value AttributeOf(HeapObject item, string name) =>
+        item is InstanceObject instance ? instance.GetAttribute(name) : (item as LibraryObject)?.Attributes?.Get(name) ?? default;
+
+    /// <summary>Returns what the <c>repr</c> of a library value that is written in Python shows in parentheses; null for other instances.</summary>
+    private static Value[]? LibraryArguments(InstanceObject instance) => PublicForm.NameOf(instance.Class) switch
+    {
+        "Fraction" when (Value[])[instance.GetAttribute("_numerator"), instance.GetAttribute("_denominator")] is var parts
+            && Array.TrueForAll(parts, part => part.IsInteger || part.Ref is BigIntegerObject) => parts,
+        "UUID" when PublicForm.UuidText(instance.GetAttribute("int")) is { } text => [text],
+        _ => null,
+    };
+
+    /// <summary>Returns the built-in value of an object whose own <c>__repr__</c> must not run; otherwise an unbound value.</summary>
+    private Value BaseValueOf(HeapObject item) => item switch
+    {
+        InstanceObject { Payload.IsBound: true } instance when Representation.HasUserFormatting(machine, item) => instance.Payload,
+        LibraryObject library when Representation.HasUserFormatting(machine, item) && DataTypes.NameOf(item.Class.Layout) is not null => library.CopyAs(item.Class.Layout),
+        _ => default(Value),
+    };
+
+    private void AppendInZone(StringBuilder text, LibraryObject naive, ClassObject type, ProgramZone zone)
+    {
+        string fields = Write(naive);
+        text.Append(Clipped(type.IsBuiltIn ? type.FullName : type.Name)).Append(fields.AsSpan(Math.Max(0, fields.IndexOf('(', StringComparison.Ordinal))..^1));
+        text.Append(", tzinfo=<").Append(Clipped(Classes.Of(zone.Visible).Name));
+        if (zone.KnownDuration(0) is { } offset) text.Append(' ').Append(IsoText.Offset(offset));
+        text.Append(">)");
+    }
 
     private string Format(Value value)
     {
@@ -65,8 +96,23 @@ internal sealed class ValuePreview(ValueMachine machine, Func<InstanceObject, (s
                 AppendItems(text, "{}", depth, table.End - table.Start, index => !table.IsAt(index += table.Start) ? default
                     : table is DictObject dict ? (dict.KeyAt(index), dict.ItemAt(index)) : (default, table.KeyAt(index)));
                 break;
-            case InstanceObject member when member.GetAttribute("__objclass__").Ref == member.Class && member.GetAttribute("_name_").String is { } name:
+            case HeapObject member when AttributeOf(member, "__objclass__").Ref == member.Class && AttributeOf(member, "_name_").String is { } name:
                 text.Append($"{Clipped(member.Class.Name)}.{Clipped(name)}");
+                break;
+            case DateTimeObject { Zone: ProgramZone zone } moment:
+                AppendInZone(text, new DateTimeObject(moment.Microseconds, null, moment.IsSecond), moment.Class, zone);
+                break;
+            case TimeObject { Zone: ProgramZone zone } clock:
+                AppendInZone(text, new TimeObject(clock.Microseconds, null, clock.IsSecond), clock.Class, zone);
+                break;
+            case HeapObject item when BaseValueOf(item) is { IsBound: true } content:
+                text.Append(Clipped(item.Class.Name)).Append('(');
+                Append(text, content, depth);
+                text.Append(')');
+                break;
+            case InstanceObject instance when LibraryArguments(instance) is { } arguments:
+                text.Append(Clipped(instance.Class.Name));
+                AppendItems(text, "()", Math.Max(depth, 1), arguments.Length, index => (default, arguments[index]));
                 break;
             case InstanceObject { Payload.IsBound: false } instance when stateOf?.Invoke(instance) is { } state:
                 text.Append(Clipped(instance.Class.Name));

@@ -185,7 +185,7 @@ public sealed class DebuggerTests
         Assert.Equal(
             [
                 "Lock(locked=False, waiters=0)", "BoundedSemaphore(value=2, waiters=0)", "Condition(lock=Lock(locked=False, waiters=0), waiters=0)",
-                "ContextVar(name='user')", "Fraction(numerator=1, denominator=3)", "StringIO(content='a', appended=[], position=0)", "IPv4Address(address=1)",
+                "ContextVar(name='user')", "Fraction(1, 3)", "StringIO(content='a', appended=[], position=0)", "IPv4Address(address=1)",
                 "PurePosixPath(root='/', names=['a', 'b'])", "Event(is_set=False)", "Semaphore(value=1)", "ElementTree(root=Element(tag='a', attrib={}, children=[]))",
             ],
             Read("others")[..^1]);
