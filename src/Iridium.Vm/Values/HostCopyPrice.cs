@@ -93,6 +93,8 @@ internal sealed class HostCopyPrice : IFieldVisitor
             string[] names = instance.Shape.Names;
             for (int slot = 0; slot < names.Length && !_isTooDeep; slot++) ChargeAttribute(names[slot], instance.Slots[slot]);
         }
+        // A fraction or a UUID is converted to a string, without its other attributes.
+        if (_isConversion && (instance.GetAttribute("_numerator").IsBound || instance.GetAttribute("int").IsBound)) _isTooDeep = false;
     }
 
     private void ChargeAttribute(string name, Value value)

@@ -30,6 +30,8 @@ public sealed class HostExchangeTests
     [InlineData("take([having(A(), _hidden=cycle), large])")]
     [InlineData("take([having(A(), other=cycle, _value_=1), large])")]
     [InlineData("take([having(S(), other=cycle), large])")]
+    [InlineData("take([having(type('Fraction', (), {})(), other=cycle, _numerator=1, _denominator=2), large])")]
+    [InlineData("take([having(type('UUID', (), {})(), other=cycle, int=1), large])")]
     [InlineData("a = A(); vars(a)[1] = cycle; take([a, large])")]
     [InlineData("take([timezone(timedelta(0), 'x' * 10**5)] * 100)")]
     [InlineData("take([getattr(iridium.instance('a'), 'x' * 10**5)] * 100)")]
