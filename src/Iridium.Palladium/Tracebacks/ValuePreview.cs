@@ -42,10 +42,17 @@ internal sealed class ValuePreview(ValueMachine machine, Func<InstanceObject, (s
     /// <summary>Returns the built-in value of an object whose own <c>__repr__</c> must not run; otherwise an unbound value.</summary>
     private Value BaseValueOf(HeapObject item) => item switch
     {
-        InstanceObject { Payload.IsBound: true } instance when Representation.HasUserFormatting(machine, item) => instance.Payload,
-        LibraryObject library when Representation.HasUserFormatting(machine, item) && DataTypes.NameOf(item.Class.Layout) is not null => library.CopyAs(item.Class.Layout),
+        InstanceObject { Payload.IsBound: true } instance when HasOwnRepr(item) => instance.Payload,
+        LibraryObject library when HasOwnRepr(item) && DataTypes.NameOf(item.Class.Layout) is not null => library.CopyAs(item.Class.Layout),
         _ => default(Value),
     };
+
+    /// <remarks>The machine's own lookup would charge the program for a deep class.</remarks>
+    private bool HasOwnRepr(HeapObject item)
+    {
+        _workLeft -= item.Class.Mro.Length / 8;
+        return item.Class.FindUserMember("__repr__").IsBound;
+    }
 
     private void AppendInZone(StringBuilder text, LibraryObject naive, ClassObject type, ProgramZone zone)
     {
@@ -120,7 +127,8 @@ internal sealed class ValuePreview(ValueMachine machine, Func<InstanceObject, (s
                 break;
             case InstanceObject { Payload.IsBound: false, Shape: { IsOpen: false } shape } instance when instance.Class.Module != "builtins":
                 text.Append(Clipped(instance.Class.Name));
-                AppendItems(text, "()", depth, shape.Names.Length, index => (new Value(new Name(shape.Names[index]), 0), instance.Slots[index]));
+                string[] names = shape.Names;
+                AppendItems(text, "()", depth, names.Length, index => (new Value(new Name(names[index]), 0), instance.Slots[index]));
                 break;
             case FunctionObject function:
                 text.Append($"<function {Clipped(function.QualifiedName)}>");

@@ -18,7 +18,7 @@ internal sealed class Baseline
     public Baseline(UpgradeRequest request, UpgradeLink link, UpgradeRunner runner, Structure structure)
     {
         (_structure, _live) = (structure, request.Machine.Values!);
-        (var trace, bool hasReadEntropy) = (new EntropyTrace(link.Old), false);
+        (var trace, bool hasReadEntropy) = (new EntropyTrace(link.Old, runner), false);
         runner.EntropyObserver = machine =>
         {
             hasReadEntropy = true;
@@ -27,7 +27,7 @@ internal sealed class Baseline
         Machine = Initialize(request, runner);
         (runner.EntropyObserver, _traced) = (null, trace.FindSlots(Values));
         if (hasReadEntropy) _volatile = link.VolatileSlots.GetOrAdd(request.Module, _ => FindVolatileSlots(request, link, runner));
-        Definitions = new DefinitionMap(_live, link.Old, slot => Values.Globals[slot], ObjectsOf(Values));
+        Definitions = new DefinitionMap(_live, link.Old, slot => Values.Globals[slot], ObjectsOf(Values), runner);
         foreach (int slot in link.Old.BindingOrder)
             if (Values.Globals[slot].Ref is HeapObject item) _owners.TryAdd(item, slot);
     }
@@ -88,7 +88,7 @@ internal sealed class Baseline
             runner.ClockOffset = offset;
             ValueMachine other = Initialize(request, runner).Values!;
             runner.ClockOffset = 0;
-            var definitions = new DefinitionMap(Values, link.Old, slot => other.Globals[slot], ObjectsOf(other));
+            var definitions = new DefinitionMap(Values, link.Old, slot => other.Globals[slot], ObjectsOf(other), runner);
             var owners = new Dictionary<HeapObject, int>();
             foreach (int slot in link.Old.BindingOrder)
             {

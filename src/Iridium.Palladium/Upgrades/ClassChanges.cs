@@ -1,3 +1,4 @@
+using Iridium.Palladium.Exchange;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
@@ -16,13 +17,13 @@ internal sealed class ClassChanges
         foreach ((ClassObject old, ClassObject fresh) in heaps.Definitions.Classes)
         {
             if (heaps.Link.HasSameCode || IsOfLibrary(heaps.Live, old) || transfer.CopyOf(fresh) is not ClassObject type) continue;
-            string[] fields = [.. ObjectRepair.FieldsOf(fresh).Select(one => one.Name).Except(ObjectRepair.FieldsOf(old).Select(one => one.Name))];
+            string[] fields = [.. ObjectRepair.FieldsOf(fresh, runner).Select(one => one.Name).Except(ObjectRepair.FieldsOf(old, runner).Select(one => one.Name))];
             if (fields.Length > 0) NewFields[type] = fields;
-            string[] attributes = [.. InitializerAnalysis.AttributesSetBy(fresh, heaps.Link.New).Except(InitializerAnalysis.AttributesSetBy(old, heaps.Link.Old))
+            string[] attributes = [.. InitializerAnalysis.AttributesSetBy(fresh, heaps.Link.New, runner).Except(InitializerAnalysis.AttributesSetBy(old, heaps.Link.Old, runner))
                 .Where(name => !Provides(fresh, name)).Order(StringComparer.Ordinal)];
             if (fields.Length + attributes.Length > 0) _required[type] = [.. fields.Union(attributes)];
-            if (ObjectRepair.FieldsOf(old).Select(one => one.Name).Except(ObjectRepair.FieldsOf(fresh).Select(one => one.Name)).FirstOrDefault() is { } dropped)
-                DroppedFields[type] = dropped;
+            if (ObjectRepair.FieldsOf(old, runner).Select(one => one.Name).Except(ObjectRepair.FieldsOf(fresh, runner).Select(one => one.Name)).FirstOrDefault() is { } dropped)
+                DroppedFields[type] = WaitingTasks.Shorten(dropped);
             NoteRemovedWithin(old, isNew: true, heaps, transfer);
         }
         foreach ((ClassObject layout, string field) in classes.Unconverted) _unconverted[(ClassObject)transfer.CopyOf(layout)!] = field;
@@ -52,17 +53,17 @@ internal sealed class ClassChanges
         if (_removed.TryGetValue(type, out (bool IsNew, bool HasOtherLayout) removed))
         {
             return !removed.IsNew && allowsRetained ? null : removed.HasOtherLayout ? $"is an object of the class {type.QualifiedName}, whose built-in base type has changed"
-                : Structure.IsEnumMember(item) ? $"is {type.Name}.{ObjectRepair.GetAttribute(item, "_name_").String}, a member of the removed enum {type.QualifiedName}"
+                : Structure.IsEnumMember(item) ? $"is {Structure.NameOfMember(item)}, a member of the removed enum {type.QualifiedName}"
                 : $"is an object of the removed class {type.QualifiedName}";
         }
-        if (_unconverted.TryGetValue(type, out string? field)) return $"is an object of {type.Name} that lacks the new field `{field}`, which has no default";
-        if (Structure.IsEnumMember(item)) return IsCurrentMember(item) ? null : $"is the removed enum member {type.Name}.{ObjectRepair.GetAttribute(item, "_name_").String}";
+        if (_unconverted.TryGetValue(type, out string? field)) return $"is an object of {type.Name} that lacks the new field `{WaitingTasks.Shorten(field)}`, which has no default";
+        if (Structure.IsEnumMember(item)) return IsCurrentMember(item) ? null : $"is the removed enum member {Structure.NameOfMember(item)}";
         foreach (string name in _required.GetValueOrDefault(type) ?? [])
         {
             _runner.Charge(1 + name.Length / 16);
             if (ObjectRepair.GetAttribute(item, name).IsBound) continue;
             return $"is an object of {type.Name} that lacks " + (NewFields.GetValueOrDefault(type)?.Contains(name) == true
-                ? $"the new field `{name}`, which has no default" : $"the attribute `{name}`, which the new __init__ sets and the class does not provide");
+                ? $"the new field `{WaitingTasks.Shorten(name)}`, which has no default" : $"the attribute `{name}`, which the new __init__ sets and the class does not provide");
         }
         return null;
     }
@@ -89,7 +90,7 @@ internal sealed class ClassChanges
 
     private void NoteRemovedWithin(ClassObject outer, bool isNew, HeapMerge heaps, HeapTransfer transfer)
     {
-        foreach ((string name, Value member) in Structure.Named(outer.Attributes))
+        foreach ((string name, Value member) in _runner.Named(outer.Attributes))
         {
             if (member.Ref is ClassObject nested && nested.QualifiedName == $"{outer.QualifiedName}.{name}" && heaps.Definitions.Find(nested) is null)
                 NoteRemoved(nested, isNew, hasOtherLayout: false, heaps, transfer);

@@ -1,3 +1,4 @@
+using Iridium.Palladium.Exchange;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Values;
 
@@ -56,7 +57,7 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
         int missing = Array.FindIndex(items, one => !one.IsBound);
         if (missing < 0 && change.Dropped is { } dropped && !change.HasWarned)
         {
-            report.Warnings.Add($"the named tuple {change.Class.Name} no longer has the field `{dropped}`; its values are dropped");
+            report.Warnings.Add($"the named tuple {change.Class.Name} no longer has the field `{WaitingTasks.Shorten(dropped)}`; its values are dropped");
             change.HasWarned = true;
         }
         TupleObject converted = missing < 0 ? new TupleObject(items, change.Class)
@@ -92,9 +93,8 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
     {
         var meter = Meter.Unlimited();
         bool isLibrary = ClassChanges.IsOfLibrary(heaps.Live, old);
-        foreach ((string name, Value live) in Structure.Named(old.Attributes))
+        foreach ((string name, Value live) in runner.Named(old.Attributes))
         {
-            runner.Charge(1 + name.Length / 16);
             if (IsGenerated(name) || live.Ref is MemberObject or TupleField || DefinitionMap.MembersOf(old)?.Contains(name) == true) continue;
             (Value before, Value fresh) = (initial?.Attributes!.Get(name) ?? default, type.Attributes!.Get(name));
             FunctionObject? function = DefinitionMap.FunctionOf(live);
@@ -105,14 +105,14 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
                 if (function is not null && function.Code.QualifiedName.Contains('<')) heaps.Definitions.Remove(function);
                 if (!heaps.Structure.IsImmutable(fresh) && !heaps.Link.Old.AssignedAttributes.Contains(name)) heaps.Keep(fresh, live);
                 if (!isLibrary && before.IsBound && fresh.IsBound && !heaps.Link.HasSameCode && !heaps.HasSameInitialValue(before, fresh, _ => false))
-                    report.Warnings.Add($"the initial value of `{type.Name}.{name}` changed; instances that have changed it keep theirs");
+                    report.Warnings.Add($"the initial value of `{type.Name}.{WaitingTasks.Shorten(name)}` changed; instances that have changed it keep theirs");
                 type.Attributes.Set(meter, name, live);
             }
             else if (function is null && fresh.Ref is HeapObject) heaps.KeepIfEqual(live, fresh);
             else if (!isLibrary && function is not null && before.IsBound && !heaps.Baseline.CarriesNoState(function, DefinitionMap.FunctionOf(before)!))
-                report.Warnings.Add($"the cache, counter or other values that {type.Name}.{name}() carries start again");
+                report.Warnings.Add($"the cache, counter or other values that {type.Name}.{WaitingTasks.Shorten(name)}() carries start again");
         }
-        foreach ((string name, _) in Structure.Named(initial?.Attributes))
+        foreach ((string name, _) in runner.Named(initial?.Attributes))
             if (!IsGenerated(name) && !old.Attributes!.Contains(name) && type.Attributes!.Find(name) is >= 0 and var deleted) type.Attributes.RemoveAt(meter, deleted);
     }
 

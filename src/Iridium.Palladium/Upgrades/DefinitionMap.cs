@@ -5,6 +5,10 @@ namespace Iridium.Palladium.Upgrades;
 /// <summary>Pairs the functions, methods, classes and enum members of an old-image heap with those that another heap binds to the same names.</summary>
 internal sealed class DefinitionMap
 {
+    /// <summary>A longer qualified name would be hashed for each function object that has it.</summary>
+    private const int MaxQualifiedName = 1000;
+
+    private readonly UpgradeRunner _runner;
     private readonly Dictionary<HeapObject, HeapObject> _counterparts = [];
     private readonly HashSet<HeapObject> _targets = [];
     private readonly List<(ClassObject From, ClassObject To)> _classes = [];
@@ -14,8 +18,10 @@ internal sealed class DefinitionMap
     /// <param name="facts">The old image's facts.</param>
     /// <param name="valueIn">Returns what the other heap binds to the name of a slot.</param>
     /// <param name="objects">All objects of the other heap.</param>
-    public DefinitionMap(ValueMachine from, VersionFacts facts, Func<int, Value> valueIn, IEnumerable<HeapObject> objects)
+    /// <param name="runner">Is charged for the work.</param>
+    public DefinitionMap(ValueMachine from, VersionFacts facts, Func<int, Value> valueIn, IEnumerable<HeapObject> objects, UpgradeRunner runner)
     {
+        _runner = runner;
         _byQualifiedName = objects.OfType<FunctionObject>().Where(IsNamed).ToLookup(KeyOf);
         // The name that defines an object decides, and only then the names that import it or are assigned it.
         foreach (bool isDefining in (bool[])[true, false])
@@ -67,14 +73,15 @@ internal sealed class DefinitionMap
 
     /// <summary>Objects cannot move to a class that stores them differently, so the old class then counts as removed. Enum members do not move, but are replaced.</summary>
     /// <remarks>Any class can pose as an enum, so this only chooses the outcome. <see cref="HeapTransfer.CheckLayout"/> enforces the rule.</remarks>
-    private static bool CanReplace(ClassObject old, ClassObject fresh) => (MembersOf(old), MembersOf(fresh)) switch
+    private bool CanReplace(ClassObject old, ClassObject fresh) => (MembersOf(old), MembersOf(fresh)) switch
     {
         (null, null) => old.Layout == fresh.Layout,
-        ({ } before, { } after) => old.Layout == fresh.Layout || !old.FindUserMember("_boundary_").IsBound && Structure.Named(before).All(member => after.Contains(member.Name)),
+        ({ } before, { } after) => old.Layout == fresh.Layout || !old.FindUserMember("_boundary_").IsBound && _runner.Named(before).All(member => after.Contains(member.Name)),
         _ => false,
     };
 
-    private static bool IsNamed(FunctionObject function) => !function.Code.QualifiedName.Contains('<') && function.Code.Kind < FunctionKind.ClassBody;
+    private static bool IsNamed(FunctionObject function) =>
+        function.Code.QualifiedName.Length <= MaxQualifiedName && !function.Code.QualifiedName.Contains('<') && function.Code.Kind < FunctionKind.ClassBody;
 
     private static (string, string) KeyOf(FunctionObject function) => (function.Body.Program.Modules[function.Code.Module].Name, function.Code.QualifiedName);
 
@@ -96,14 +103,15 @@ internal sealed class DefinitionMap
 
     private void AddMembers(ClassObject from, ClassObject to)
     {
-        foreach ((string name, Value member) in Structure.Named(MembersOf(from)))
+        foreach ((string name, Value member) in _runner.Named(MembersOf(from)))
         {
             if (member.Ref is InstanceObject item && item.GetAttribute("_name_").String == name) Add(item, MembersOf(to)!.Get(name));
         }
-        foreach ((string name, Value member) in Structure.Named(from.Attributes))
+        foreach ((string name, Value member) in _runner.Named(from.Attributes))
         {
             bool isNested = member.Ref is ClassObject nested && nested.Name == name;
             if (!isNested && FunctionOf(member) is null) continue;
+            _runner.Charge(to.Mro.Length * (16L + name.Length) / 64);
             Value counterpart = to.FindUserMember(name);
             if (isNested || member.Ref!.GetType() == counterpart.Ref?.GetType()) Add((HeapObject)member.Ref!, counterpart);
             if (FunctionOf(member) is { } function && FunctionOf(counterpart) is { } other && (!IsNamed(function) || function.Code.Name == name)) Add(function, other);

@@ -31,9 +31,10 @@ internal sealed class EffectReview(ReportBuilder report)
     /// <summary>Also drops the tasks of the new top-level code.</summary>
     public void CompareTopLevels(Machine fresh, Machine baseline)
     {
+        HashSet<(string, string)> had = [.. _old.Select(old => (old.Kind, old.Function))];
         foreach (Effect effect in _new.Except(_old))
         {
-            report.Warnings.Add(_old.Any(old => $"{old}" == $"{effect}")
+            report.Warnings.Add(had.Contains((effect.Kind, effect.Function))
                 ? $"the top-level code sets {effect} differently; existing instances keep theirs, unless a @migration replaces it"
                 : $"the top-level code now creates {effect}; {Advice}");
         }
@@ -50,10 +51,10 @@ internal sealed class EffectReview(ReportBuilder report)
         foreach ((string kind, string function) in calls.Select(call => (call.Kind, call.Function)).Where(call => call.Kind is "a timer" or "a schedule").Distinct())
         {
             TimerSite[] before = [.. link.Old.TimerSites[function]], after = [.. link.New.TimerSites[function]];
-            int constant = after.SelectMany(site => site.Reads).FirstOrDefault(changedConstants.Contains, -1);
+            int constant = after.OrderByDescending(site => site.Reads.Count).DistinctBy(site => site.Reads.Array).SelectMany(site => site.Reads).FirstOrDefault(changedConstants.Contains, -1);
             bool wasSet = before.Length > 0 || _old.Any(effect => effect.Function == function);
             string? change = wasSet && after.Length == 0 && !_new.Any(effect => effect.Function == function) ? "the new version sets none"
-                : before.Any(old => after.All(site => site.Code != old.Code)) ? "the code that sets it changed"
+                : before.Select(site => site.Code).Except(after.Select(site => site.Code)).Any() ? "the code that sets it changed"
                 : constant >= 0 ? $"`{report.NameOf(constant)}` changed" : null;
             if (change is not null) report.Warnings.Add($"{kind} for {function}() is pending and keeps its time and arguments, although {change}");
         }

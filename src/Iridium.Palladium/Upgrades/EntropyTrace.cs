@@ -7,7 +7,7 @@ namespace Iridium.Palladium.Upgrades;
 /// Finds the variables that top-level statements compute directly from the clock or randomness. Comparing runs would miss a value that
 /// rarely varies, such as <c>random.random() &lt; 0.01</c>.
 /// </summary>
-internal sealed class EntropyTrace(VersionFacts facts)
+internal sealed class EntropyTrace(VersionFacts facts, UpgradeRunner runner)
 {
     private readonly HashSet<(int Module, int Line)> _reads = [];
 
@@ -31,14 +31,21 @@ internal sealed class EntropyTrace(VersionFacts facts)
         foreach (int module in _reads.Select(read => read.Module).Distinct())
         {
             FunctionBody main = machine.Program.Functions[machine.Program.Modules[module].Main];
-            (int First, int Last)[] direct = [.. _reads.Where(read => read.Module == module).Select(read => facts.LinesGovernedBy(module, read.Line))];
+            (int First, int Last)[] direct = [.. _reads.Where(read => read.Module == module).Select(read => LinesGovernedBy(read.Line))];
             int derivedUntil = 0;
             foreach ((int index, EncodedInstruction instruction) in EncodedInstruction.AllOf(main).Index())
             {
                 int line = main.PositionOf(index).Line;
-                if (instruction.Opcode == Opcode.Getglobal && slots.Contains(instruction.D)) derivedUntil = Math.Max(derivedUntil, facts.LinesGovernedBy(module, line).Last);
+                runner.Charge(direct.Length / 8);
+                if (instruction.Opcode == Opcode.Getglobal && slots.Contains(instruction.D)) derivedUntil = Math.Max(derivedUntil, LinesGovernedBy(line).Last);
                 else if (instruction.Opcode == Opcode.Setglobal && (direct.Any(lines => lines.First <= line && line <= lines.Last)
                     || line <= derivedUntil && machine.Globals[instruction.D].Ref is not HeapObject)) slots.Add(instruction.D);
+            }
+
+            (int First, int Last) LinesGovernedBy(int line)
+            {
+                runner.Charge(main.Code.Length);
+                return facts.LinesGovernedBy(module, line);
             }
         }
         return slots;

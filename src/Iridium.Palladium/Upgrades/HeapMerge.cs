@@ -8,17 +8,21 @@ namespace Iridium.Palladium.Upgrades;
 /// </summary>
 internal sealed class HeapMerge
 {
+    /// <summary>Far more than a report shows.</summary>
+    private const int MaxPreviews = 2000;
+
     /// <summary>The program's object for each fresh object that it replaces.</summary>
     private readonly Dictionary<HeapObject, HeapObject> _kept = [];
     private readonly HashSet<HeapObject> _freshObjects;
     private readonly DefinitionMap _initialDefinitions;
+    private int _previews;
 
     public HeapMerge(ValueMachine live, ValueMachine fresh, Baseline baseline, UpgradeLink link, Structure structure)
     {
         (Live, Fresh, Baseline, Link, Structure) = (live, fresh, baseline, link, structure);
         _freshObjects = [.. Baseline.ObjectsOf(fresh)];
-        Definitions = new DefinitionMap(live, link.Old, slot => fresh.Globals[link.Working.Globals[slot]], _freshObjects);
-        _initialDefinitions = new DefinitionMap(baseline.Values, link.Old, slot => fresh.Globals[link.Working.Globals[slot]], _freshObjects);
+        Definitions = new DefinitionMap(live, link.Old, slot => fresh.Globals[link.Working.Globals[slot]], _freshObjects, structure.Runner);
+        _initialDefinitions = new DefinitionMap(baseline.Values, link.Old, slot => fresh.Globals[link.Working.Globals[slot]], _freshObjects, structure.Runner);
     }
 
     public ValueMachine Live { get; }
@@ -63,7 +67,8 @@ internal sealed class HeapMerge
     }
 
     /// <summary>Formats a value that is not the program's own. Formatting can assign an <c>id()</c>, which must not change the program.</summary>
-    public string Preview(Value value) => ReportBuilder.Preview(Baseline.Values, value) is var text && text.Contains(" at 0x", StringComparison.Ordinal) ? $"<{Classes.Of(value).Name}>" : text;
+    public string Preview(Value value) =>
+        ++_previews <= MaxPreviews && ReportBuilder.Preview(Baseline.Values, value) is var text && !text.Contains(" at 0x", StringComparison.Ordinal) ? text : $"<{Classes.Of(value).Name}>";
 
     /// <summary>Makes references to a fresh object refer to the program's.</summary>
     public void Keep(Value fresh, Value kept)

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using Iridium.Palladium.Syntax;
 using Iridium.Vm.Values;
 
@@ -11,35 +12,53 @@ internal sealed class InitializerAnalysis
 
     private readonly ClassObject _type;
     private readonly VersionFacts _facts;
+    private readonly UpgradeRunner _runner;
     private readonly Dictionary<(int, string), ImmutableHashSet<string>> _known = [];
     private int _depth;
 
-    private InitializerAnalysis(ClassObject type, VersionFacts facts) => (_type, _facts) = (type, facts);
+    private InitializerAnalysis(ClassObject type, VersionFacts facts, UpgradeRunner runner) => (_type, _facts, _runner) = (type, facts, runner);
 
-    public static ImmutableHashSet<string> AttributesSetBy(ClassObject type, VersionFacts facts) => new InitializerAnalysis(type, facts).OfMethod("__init__", 0);
+    public static ImmutableHashSet<string> AttributesSetBy(ClassObject type, VersionFacts facts, UpgradeRunner runner) =>
+        new InitializerAnalysis(type, facts, runner).OfMethod("__init__", 0);
 
     /// <summary>Null stands for a path that has ended, and so does not restrict the result.</summary>
-    private static ImmutableHashSet<string>? Meet(ImmutableHashSet<string>? left, ImmutableHashSet<string>? right) => left is null ? right : right is null ? left : left.Intersect(right);
+    private ImmutableHashSet<string>? Meet(ImmutableHashSet<string>? left, ImmutableHashSet<string>? right)
+    {
+        if (left is null || right is null) return left ?? right;
+        _runner.Charge(2L * right.Count);
+        return left.Intersect(right);
+    }
+
+    /// <summary>Charges for a step that searches the class's ancestors.</summary>
+    private void Enter()
+    {
+        RuntimeHelpers.EnsureSufficientExecutionStack();
+        _runner.Charge(8 + _type.Mro.Length / 4);
+    }
 
     /// <param name="name">The method's name.</param>
     /// <param name="start">Where the search for it begins in the method resolution order.</param>
     private ImmutableHashSet<string> OfMethod(string name, int start)
     {
+        Enter();
         int owner = start < 0 ? -1 : Array.FindIndex(_type.Mro, Math.Min(start, _type.Mro.Length), one => one.Attributes?.Contains(name) == true);
         object? member = owner < 0 ? null : _type.Mro[owner].Attributes!.Get(name).Ref;
         if (_depth > MaxDepth || (member is PropertyObject property ? property.Setter.Ref : member) is not FunctionObject function) return [];
         if (!_known.TryAdd((owner, name), [])) return _known[(owner, name)];
         function = CallSignature.Unwrap(function);
+        // Finding the definition scans the module's statements.
+        _runner.Charge((function.Body.Program.Modules[function.Code.Module].Source?.Length ?? 0) / 256);
         _depth++;
         ImmutableHashSet<string> result = [];
         if (function.Body.Program.Modules[function.Code.Module].Name == "dataclasses")
-            result = OfMethod("__post_init__", 0).Union(ObjectRepair.FieldsOf(_type.Mro[owner]).Where(one => one.Field.GetAttribute("init").Bits != 0).Select(one => one.Name));
+            result = OfMethod("__post_init__", 0).Union(ObjectRepair.FieldsOf(_type.Mro[owner], _runner).Where(one => one.Field.GetAttribute("init").Bits != 0).Select(one => one.Name));
         else if (_facts.FindDefinition(function.Code) is { IsAsync: false, Signature.Parameters: [var self, ..] } definition)
         {
             var method = new Method(self.Name, owner);
             result = Meet(After(definition.Body, [], method), method.Returned) ?? [];
         }
         _depth--;
+        _runner.Charge(result.Count);
         return _known[(owner, name)] = result;
     }
 
@@ -52,6 +71,7 @@ internal sealed class InitializerAnalysis
 
     private ImmutableHashSet<string>? After(Statement statement, ImmutableHashSet<string> set, Method method)
     {
+        Enter();
         switch (statement)
         {
             case Statement.Assignment assignment: return set.Union(assignment.Targets.SelectMany(target => Assigned(target, method)));
@@ -76,15 +96,19 @@ internal sealed class InitializerAnalysis
         }
     }
 
-    private IEnumerable<string> Assigned(Expression? target, Method method) => target switch
+    private IEnumerable<string> Assigned(Expression? target, Method method)
     {
-        Expression.Attribute { Value: Expression.Name owner, Id: var name } when owner.Id == method.Self =>
-            _type.FindUserMember(Mangle(name, method)).Ref is PropertyObject ? OfMethod(Mangle(name, method), 0) : [Mangle(name, method)],
-        Expression.Tuple tuple => tuple.Items.SelectMany(item => Assigned(item, method)),
-        Expression.List list => list.Items.SelectMany(item => Assigned(item, method)),
-        Expression.Starred starred => Assigned(starred.Value, method),
-        _ => [],
-    };
+        Enter();
+        return target switch
+        {
+            Expression.Attribute { Value: Expression.Name owner, Id: var name } when owner.Id == method.Self =>
+                _type.FindUserMember(Mangle(name, method)).Ref is PropertyObject ? OfMethod(Mangle(name, method), 0) : [Mangle(name, method)],
+            Expression.Tuple tuple => tuple.Items.SelectMany(item => Assigned(item, method)),
+            Expression.List list => list.Items.SelectMany(item => Assigned(item, method)),
+            Expression.Starred starred => Assigned(starred.Value, method),
+            _ => [],
+        };
+    }
 
     private ImmutableHashSet<string> SetByCall(Expression.Call call, Method method) => (call.Function, call.Arguments) switch
     {

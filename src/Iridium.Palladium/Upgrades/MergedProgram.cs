@@ -39,10 +39,14 @@ internal sealed class MergedProgram
     public void Repair(IReadOnlyList<HeapObject> objects, HashSet<HeapObject> freshTables)
     {
         _runner.BeginStep();
+        HashSet<(ClassObject, ClassObject)> joined = [.. objects.OfType<ClassObject>().SelectMany(parent => parent.Subclasses, (parent, child) => (parent, child))];
         foreach (ClassObject type in objects.OfType<ClassObject>())
         {
-            if (_classes.IsRemoved(type)) type.LeaveBases();
-            else if (type.QualifiedName.Contains("<locals>", StringComparison.Ordinal)) type.JoinBases();
+            bool isRemoved = _classes.IsRemoved(type);
+            if (!isRemoved && !(type.QualifiedName.Contains("<locals>", StringComparison.Ordinal) && type.Bases.Any(parent => !parent.IsBuiltIn && !joined.Contains((parent, type))))) continue;
+            _runner.Charge(type.Bases.Sum(parent => (long)parent.Subclasses.Count) / 32);
+            if (isRemoved) type.LeaveBases();
+            else type.JoinBases();
         }
         // A default factory can look things up, and a key's hash can depend on its new fields.
         if (_classes.NewFields.Count > 0) _repair.Rehash(objects, _ => false);
@@ -70,7 +74,7 @@ internal sealed class MergedProgram
     {
         HashSet<int> removed = [.. variables.Removed.Select(variable => variable.Slot)];
         HeldCall[] calls = [.. _request.Host.ListHeldCalls()];
-        var retention = new Retention(Values);
+        var retention = new Retention(Values, _runner);
         Check(retention, removed);
         foreach (HeldCall call in calls) CheckCall(call, retention, removed);
         foreach ((Value callback, TupleObject arguments) in _link.HasSameCode ? [] : new ProgramLoop(_machine).TimedCallbacks) StateCheck.CheckCallback(callback, arguments.Count);
@@ -82,7 +86,7 @@ internal sealed class MergedProgram
         _record.Retained.Clear();
         foreach ((int slot, Value origin, _) in variables.Removed.Where(variable => variable.Origin.IsBound && retention.Reached.Contains(variable.Slot)))
             _record.Retained[_link.KeyOf(slot)] = origin.IsInteger ? heaps.Structure.Digest(Values.Globals[slot]) : origin;
-        new WaitingCodeReview(Values, variables.ChangedConstants, _report).Run(_parked.CallsOf(default), retention.Walker.Objects.OfType<GeneratorObject>().Where(frame => !_cancelled.Contains(frame)));
+        new WaitingCodeReview(Values, variables.ChangedConstants, _report, _runner).Run(_parked.CallsOf(default), retention.Walker.Objects.OfType<GeneratorObject>().Where(frame => !_cancelled.Contains(frame)));
         new OldCodeReview(Values, heaps, _report).Run(retention);
         effects.ReviewTimers(calls.Where(call => !call.IsNew), _link, variables.ChangedConstants);
         WarnAboutDroppedFields(retention.Walker.Objects);
@@ -153,7 +157,7 @@ internal sealed class MergedProgram
         foreach (ClassObject type in objects.Select(item => item.Class).Where(_classes.DroppedFields.ContainsKey).Distinct().Where(type => !mentioned.Contains(_classes.DroppedFields[type])))
         {
             _report.Warnings.Add($"the dataclass {type.Name} no longer has the field `{_classes.DroppedFields[type]}`"
-                + (_classes.NewFields.GetValueOrDefault(type) is [var added, ..] ? $", and existing objects get the default for `{added}`; to rename a field, copy it in a @migration"
+                + (_classes.NewFields.GetValueOrDefault(type) is [var added, ..] ? $", and existing objects get the default for `{WaitingTasks.Shorten(added)}`; to rename a field, copy it in a @migration"
                     : "; existing objects keep the attribute, but do not compare or copy it"));
         }
     }

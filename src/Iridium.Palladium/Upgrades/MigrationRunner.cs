@@ -11,6 +11,9 @@ namespace Iridium.Palladium.Upgrades;
 /// <param name="report">Receives warnings.</param>
 internal sealed class MigrationRunner(Machine machine, Dictionary<string, Value> before, UpgradeLink link, UpgradeRunner runner, ReportBuilder report)
 {
+    /// <summary>Each migration has the fuel of a call, so this bounds the work of an upgrade.</summary>
+    private const int MaxPending = 100;
+
     /// <summary>The keys of the variables that a migration has read since they were last assigned.</summary>
     public HashSet<string> Read { get; } = [];
 
@@ -25,7 +28,8 @@ internal sealed class MigrationRunner(Machine machine, Dictionary<string, Value>
         foreach ((_, string name) in link.Old.Migrations) record.Migrations[name] = true;
         (int, string)[] pending = [.. link.New.Migrations.Where(one => !record.Migrations.ContainsKey(one.Name) && fresh.Globals[fresh.Program.SlotOf(one.Module, one.Name)].IsBound)];
         foreach ((_, string name) in link.New.Migrations) record.Migrations.Remove(name);
-        return pending;
+        return pending.Length <= MaxPending ? pending : throw new UpgradeRejection(
+            $"The program would have to run {pending.Length:N0} migrations, and one upgrade runs at most {MaxPending}. Combine them, or upgrade in several steps.");
     }
 
     public void Run(int module, string name)

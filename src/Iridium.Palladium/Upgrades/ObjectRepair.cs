@@ -1,3 +1,4 @@
+using Iridium.Palladium.Exchange;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Values;
 
@@ -12,8 +13,8 @@ internal sealed class ObjectRepair(Machine machine, UpgradeRunner runner)
     private ValueMachine Values => machine.Values!;
 
     /// <summary>Lists the fields of a dataclass, without class and init-only variables.</summary>
-    public static IEnumerable<(string Name, InstanceObject Field)> FieldsOf(ClassObject type) =>
-        from entry in Structure.Named(type.FindUserMember("__dataclass_fields__").Ref as DictObject)
+    public static IEnumerable<(string Name, InstanceObject Field)> FieldsOf(ClassObject type, UpgradeRunner runner) =>
+        from entry in runner.Named(type.FindUserMember("__dataclass_fields__").Ref as DictObject)
         where entry.Value.Ref is InstanceObject field && field.GetAttribute("_field_type").String == "_FIELD"
         select (entry.Name, (InstanceObject)entry.Value.Ref!);
 
@@ -24,7 +25,7 @@ internal sealed class ObjectRepair(Machine machine, UpgradeRunner runner)
     public void FillNewFields(IEnumerable<HeapObject> objects, Dictionary<ClassObject, string[]> newFields)
     {
         if (newFields.Count == 0) return;
-        var fields = newFields.ToDictionary(entry => entry.Key, entry => FieldsOf(entry.Key).Where(one => entry.Value.Contains(one.Name)).ToArray());
+        var fields = newFields.ToDictionary(entry => entry.Key, entry => FieldsOf(entry.Key, runner).IntersectBy(entry.Value, one => one.Name).ToArray());
         Meter meter = runner.Meter;
         foreach (HeapObject item in objects)
         {
@@ -63,8 +64,9 @@ internal sealed class ObjectRepair(Machine machine, UpgradeRunner runner)
             {
                 // A migration might still repair or remove the key.
                 table.Rehash(_ => null);
-                InvalidTables[table] = $"has a key that can no longer be hashed ({(failure is ProgramError error ? error.Raised.ToString() : failure.Message.TrimEnd('.'))})";
-                runner.Charge(1000);
+                string reason = failure is ProgramError error ? error.Raised.ToString() : failure.Message.TrimEnd('.');
+                InvalidTables[table] = $"has a key that can no longer be hashed ({WaitingTasks.Shorten(reason)})";
+                runner.Charge(1000 + reason.Length + ((failure as UpgradeRejection)?.Traceback.Length ?? 0));
             }
         }
     }
@@ -77,7 +79,7 @@ internal sealed class ObjectRepair(Machine machine, UpgradeRunner runner)
     }
 
     private string Describe(Value key) => key.Ref is InstanceObject member && Structure.IsEnumMember(member)
-        ? $"{member.Class.Name}.{member.GetAttribute("_name_").String}" : ReportBuilder.Preview(Values, key);
+        ? Structure.NameOfMember(member) : ReportBuilder.Preview(Values, key);
 
     private long? HashOf(Value key, bool mayRun)
     {

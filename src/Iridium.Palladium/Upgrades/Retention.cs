@@ -8,14 +8,15 @@ namespace Iridium.Palladium.Upgrades;
 internal sealed class Retention
 {
     private readonly ValueMachine _machine;
+    private readonly UpgradeRunner _runner;
     private readonly Queue<FunctionBody> _unscanned = [];
 
     /// <summary>The names that old code reads from any object. They keep the variables of those names in every module that is kept.</summary>
     private readonly HashSet<string> _attributes = ["__getattr__"];
 
-    public Retention(ValueMachine machine)
+    public Retention(ValueMachine machine, UpgradeRunner runner)
     {
-        _machine = machine;
+        (_machine, _runner) = (machine, runner);
         Walker = new HeapWalker(machine) { OnFunction = Keep };
     }
 
@@ -58,7 +59,12 @@ internal sealed class Retention
             Walker.Walk();
             for (; seen < Walker.Objects.Count; seen++)
                 if (Walker.Objects[seen] is ModuleObject { IsLibrary: false } module) KeepModule(module.Number);
-            while (_unscanned.TryDequeue(out FunctionBody? function)) Scan(function);
+            while (_unscanned.TryDequeue(out FunctionBody? function))
+            {
+                Scan(function);
+                Walker.Walk();
+            }
+            _runner.Charge((Program.Globals.Length - Program.Own.Globals) / 4);
             for (int slot = Program.Own.Globals; slot < Program.Globals.Length && Runnable.Count > 0; slot++)
             {
                 (string name, int module) = Program.Globals[slot];

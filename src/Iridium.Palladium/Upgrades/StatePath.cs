@@ -48,7 +48,7 @@ internal static class StatePath
     };
 
     private static string Key(ValueMachine machine, Value key) => key.Ref is InstanceObject member && Structure.IsEnumMember(member)
-        ? $"{member.Class.Name}.{member.GetAttribute("_name_").String}" : ReportBuilder.Preview(machine, key);
+        ? Structure.NameOfMember(member) : ReportBuilder.Preview(machine, key);
 
     private static int IndexOf(int count, Func<int, Value> itemAt, HeapObject child) => Enumerable.Range(0, count).FirstOrDefault(index => itemAt(index).Ref == child, -1);
 }

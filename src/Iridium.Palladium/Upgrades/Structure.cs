@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Vm.Values;
 
@@ -20,12 +21,17 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
     private readonly Dictionary<FunctionBody, bool> _assignsCaptures = [];
     private List<Value> _parts = [];
 
+    public UpgradeRunner Runner => runner;
+
     public override bool IsReading => false;
 
     public static bool IsEnumMember(HeapObject item) => item is InstanceObject && item.Class.Attributes?.Contains("_member_map_") == true;
 
     public static bool IsOfAsyncio(HeapObject item) => item is InstanceObject && Array.Exists(item.Class.Mro, type =>
         type.Module is "asyncio" or TasksModule.LoopModule || type.Module.StartsWith("_async", StringComparison.Ordinal) || type.Module.StartsWith("asyncio.", StringComparison.Ordinal));
+
+    /// <summary>Returns the name of an enum's member for a message. A program can make it as long as it likes.</summary>
+    public static string NameOfMember(HeapObject member) => $"{member.Class.Name}.{WaitingTasks.Shorten(ObjectRepair.GetAttribute(member, "_name_").String ?? "")}";
 
     /// <summary>Returns the entries of a dict that have string keys.</summary>
     public static IEnumerable<(string Name, Value Value)> Named(DictObject? dict)
@@ -96,7 +102,7 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
         var seen = new HashSet<HeapObject>();
         for (var waiting = new Stack<Value>([value]); waiting.TryPop(out Value next);)
         {
-            runner.Charge(1);
+            runner.Charge(1 + (next.Object?.Class.Mro.Length ?? 0) / 4);
             if (next.Ref is not HeapObject { Mark: not HeapObject.Shared } item || !seen.Add(item) || IsAtomic(item)) continue;
             IEnumerable<Value>? parts = item switch
             {
@@ -124,6 +130,7 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
                 break;
             // The order of a set's items depends on its history, which is no difference in content.
             case SetObject set when Enumerable.Range(0, set.End).Where(set.IsAt).Select(set.KeyAt).ToArray() is var keys && keys.All(key => key.Ref is not HeapObject):
+                runner.Charge(keys.Sum(key => 64L + (key.String?.Length ?? 0)) / 256 * int.Log2(keys.Length + 1));
                 _parts.AddRange(keys.OrderBy(key => key.String, StringComparer.Ordinal).ThenBy(key => key.Bits));
                 break;
             case HashTable table:
@@ -146,7 +153,7 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
         }
         foreach ((string name, Value value) in AttributesOf(item))
             if (name is not ("__firstlineno__" or "__module__")) _parts.AddRange(name, value);
-        runner.Charge(_parts.Count + (((item as HashTable)?.End ?? 0) + (item.Attributes?.End ?? 0)) / 16);
+        runner.Charge(_parts.Count + item.Class.Mro.Length / 4 + (((item as HashTable)?.End ?? 0) + (item.Attributes?.End ?? 0)) / 16);
         return _parts;
     }
 
@@ -164,7 +171,11 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
 
     public override void Visit([NotNullIfNotNull(nameof(field))] ref string? field) => _parts.Add(field ?? default(Value));
 
-    public override void Visit([NotNullIfNotNull(nameof(field))] ref byte[]? field) => _parts.Add(System.Text.Encoding.Latin1.GetString(field ?? []));
+    public override void Visit([NotNullIfNotNull(nameof(field))] ref byte[]? field)
+    {
+        runner.Charge((field?.Length ?? 0) / 16);
+        _parts.Add(System.Text.Encoding.Latin1.GetString(field ?? []));
+    }
 
     public override void Visit([NotNullIfNotNull(nameof(field))] ref Value[]? field) => _parts.AddRange(field.AsSpan());
 
@@ -174,7 +185,7 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
 
     public override void VisitTracedFunction(ref int number) { }
 
-    private static int CountOf(HeapObject item) => (item as ListObject)?.Count ?? (item as HashTable)?.Count ?? 0;
+    private static int CountOf(HeapObject item) => (item as ListObject)?.Count ?? (item as HashTable)?.Count ?? (item as BytesObject)?.Bytes.Length ?? 0;
 
     private static bool IsAtomic(HeapObject item) =>
         item is ClassObject or ModuleObject or BigIntegerObject or BytesObject or ComplexObject or FunctionObject { Cells.Length: 0 } or FunctionObject { Attributes.Count: > 0 }

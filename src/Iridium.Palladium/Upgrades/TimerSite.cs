@@ -1,3 +1,4 @@
+using Iridium.Palladium.Exchange;
 using Iridium.Vm.Isa;
 using Iridium.Vm.Values;
 
@@ -7,7 +8,7 @@ namespace Iridium.Palladium.Upgrades;
 /// <param name="Target">The name of the function that the timer calls.</param>
 /// <param name="Code">Equal for two calls that are written alike, in any two versions.</param>
 /// <param name="Reads">The slots that the enclosing function has read by then.</param>
-internal sealed record TimerSite(string Target, string Code, int[] Reads)
+internal sealed record TimerSite(string Target, string Code, ArraySegment<int> Reads)
 {
     private const int MaxInstructions = 200;
 
@@ -17,6 +18,8 @@ internal sealed record TimerSite(string Target, string Code, int[] Reads)
         {
             if (program.Modules[function.Code.Module].IsLibrary || function.Code.Kind.HasFlag(FunctionKind.Module)) continue;
             EncodedInstruction[] code = EncodedInstruction.AllOf(function);
+            var reads = code.Index().Where(one => one.Item.Opcode == Opcode.Getglobal).DistinctBy(one => one.Item.D).ToArray();
+            (int[] places, int[] slots) = ([.. reads.Select(one => one.Index)], [.. reads.Select(one => one.Item.D)]);
             for (int start = 0; start + 1 < code.Length; start++)
             {
                 if (code[start].Opcode is not (Opcode.Getglobal or Opcode.Method) || OperandOf(program, code[start]) is not ("send" or "schedule")
@@ -24,7 +27,7 @@ internal sealed record TimerSite(string Target, string Code, int[] Reads)
                 EncodedInstruction[] arguments = [.. code.Skip(start + 1).Take(MaxInstructions).TakeWhile(one => one.Opcode is not (Opcode.Callv or Opcode.Callx) || one.A != code[start].A)];
                 yield return new TimerSite(
                     OperandOf(program, arguments[0]), string.Join(' ', arguments.Select(one => $"{one.Opcode}:{OperandOf(program, one)}")),
-                    [.. code.Take(start + 1 + arguments.Length).Where(one => one.Opcode == Opcode.Getglobal).Select(one => one.D).Distinct()]);
+                    new ArraySegment<int>(slots, 0, Array.BinarySearch(places, start + 1 + arguments.Length) is var end && end < 0 ? ~end : end));
             }
         }
     }
@@ -32,7 +35,7 @@ internal sealed record TimerSite(string Target, string Code, int[] Reads)
     private static string OperandOf(ProgramCode program, EncodedInstruction instruction) => instruction.KindOfD switch
     {
         OperandKind.Global => program.Globals[instruction.D].Name,
-        OperandKind.Constant => program.Constants[instruction.D].String ?? $"{program.Constants[instruction.D].Bits}",
+        OperandKind.Constant => program.Constants[instruction.D] is var constant && constant.String is { } text ? WaitingTasks.Shorten(text) : $"{constant.Bits}",
         _ => instruction.Opcode is Opcode.Int or Opcode.Addiv ? $"{instruction.D}" : "",
     };
 }

@@ -17,9 +17,6 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
 {
     private const string Guards = "Put it under `if not upgrading():` or `if __name__ == \"__main__\":`.";
 
-    /// <summary>Reading the thread's clock takes as long as dozens of charges.</summary>
-    private const int ChargesPerCheck = 256;
-
     /// <summary>It covers .NET's warm-up on a slow machine.</summary>
     private static readonly TimeSpan BaseTime = TimeSpan.FromSeconds(8);
 
@@ -29,7 +26,7 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
     /// <summary>The random numbers that the new top-level code got. The old one gets the same, so that only an edit makes the two differ.</summary>
     private readonly Queue<HostReply> _random = [];
     private long _fuelEnd;
-    private uint _charges;
+    private long _checkedAt;
 
     public long FuelUsed { get; private set; }
 
@@ -57,11 +54,23 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
     {
         if ((FuelUsed += fuel + Meter.TakeDebt()) > _fuelEnd)
             throw new UpgradeRejection($"Merging the state needs more than {request.Fuel:N0} fuel. Raise the limit for a call, or reduce the state.");
-        if (++_charges % ChargesPerCheck != 0) return;
+        // Reading the thread's clock takes as long as dozens of charges.
+        if (_checkedAt == (_checkedAt = Environment.TickCount64)) return;
         request.CancellationToken.ThrowIfCancellationRequested();
         // The backstop for work that is charged too little. Copying the heap is not charged, and takes time in proportion to it.
         if (ThreadBackstop.ThreadTime - _began > BaseTime + TimeSpan.FromMicroseconds(2 * FuelUsed + request.Machine.Values!.Meter.Used / 8))
             throw new UpgradeRejection("Merging the state takes much longer than its fuel allows. Reduce the state, and please report this as a bug in Iridium.");
+    }
+
+    /// <summary>Like <see cref="Structure.Named"/>, and charges for each entry and for hashing its name. Many objects can share one dict.</summary>
+    public IEnumerable<(string Name, Value Value)> Named(DictObject? dict)
+    {
+        Charge(dict?.End ?? 0);
+        foreach ((string Name, Value Value) entry in Structure.Named(dict))
+        {
+            Charge(entry.Name.Length / 16);
+            yield return entry;
+        }
     }
 
     /// <summary>Creates a machine at the start of the main module's top-level code.</summary>

@@ -179,8 +179,10 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
     {
         heaps.Keep(fresh, live);
         if (depth == 0 || fresh.Ref is not (HeapObject item and (DictObject or InstanceObject)) || live.Ref?.GetType() != item.GetType()) return;
+        heaps.Structure.Runner.Charge((item as DictObject ?? item.Attributes)?.End ?? 0);
         foreach ((string name, Value part) in item is DictObject dict ? Structure.Named(dict) : Structure.AttributesOf(item))
         {
+            heaps.Structure.Runner.Charge(name.Length / 16);
             if (part.Ref is not HeapObject inner || _owners.ContainsKey(inner) || _insideNewValues.Contains(inner) || heaps.Structure.IsImmutable(part)) continue;
             KeepWithParts(part, live.Ref is DictObject kept ? kept.Get(name) : ((InstanceObject)live.Ref!).GetAttribute(name), depth - 1);
         }

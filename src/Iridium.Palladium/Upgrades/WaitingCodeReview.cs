@@ -7,8 +7,12 @@ namespace Iridium.Palladium.Upgrades;
 /// <param name="machine">The merged machine.</param>
 /// <param name="changedConstants">Their slots.</param>
 /// <param name="report">Receives the findings.</param>
-internal sealed class WaitingCodeReview(ValueMachine machine, HashSet<int> changedConstants, ReportBuilder report)
+/// <param name="runner">Is charged for the work.</param>
+internal sealed class WaitingCodeReview(ValueMachine machine, HashSet<int> changedConstants, ReportBuilder report, UpgradeRunner runner)
 {
+    /// <summary>Far more than a report shows.</summary>
+    private const int MaxWarnings = 10_000;
+
     /// <param name="frames">The calls that a script is in.</param>
     /// <param name="generators">The coroutines and generators that the state reaches.</param>
     public void Run(IEnumerable<TracebackEntry> frames, IEnumerable<GeneratorObject> generators)
@@ -22,10 +26,12 @@ internal sealed class WaitingCodeReview(ValueMachine machine, HashSet<int> chang
             (string name, int line) = (function.Code.QualifiedName, function.PositionOf(instruction).Line);
             if (function.Code.Retained is { } source) report.OldCode.Add(new WaitingCode(name, source.Lines.File, Math.Max(source.Lines.FirstLine, line), source.Version));
             if (function.Code.Kind.HasFlag(FunctionKind.Module)) continue;
+            runner.Charge(function.Code.Length + (function.Code.Retained?.Lines.Source?.Length ?? 0) / 16);
             if (function.Code.Retained is { } old && (IsInWhileLoop(old.Lines, line) || IsInOpeningLoop(function, instruction)))
                 report.Warnings.Add($"{name}() waits in a `while` loop, which keeps running the code of version {old.Version}; to give it the new code, start it again in a @migration");
-            foreach (EncodedInstruction read in EncodedInstruction.AllOf(function).Take(instruction).Where(one => one.Opcode == Opcode.Getglobal && changedConstants.Contains(one.D)))
-                report.Warnings.Add($"{name}() is waiting and has already read `{report.NameOf(read.D)}`; what it derived from the old value, such as a deadline, stays");
+            var reads = EncodedInstruction.AllOf(function).Take(instruction).Where(one => one.Opcode == Opcode.Getglobal).Select(one => one.D);
+            foreach (int slot in reads.Where(changedConstants.Contains).Distinct().TakeWhile(_ => report.Warnings.Count < MaxWarnings))
+                report.Warnings.Add($"{name}() is waiting and has already read `{report.NameOf(slot)}`; what it derived from the old value, such as a deadline, stays");
         }
     }
 

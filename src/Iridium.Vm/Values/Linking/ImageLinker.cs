@@ -15,6 +15,7 @@ internal sealed class ImageLinker(Relocation start, Func<int, string> nameOfGlob
     private readonly ImageBuilder _image = ImageBuilder.Extending(start.To, retains: true);
     private readonly int[] _functions = [.. start.Functions], _globals = [.. start.Globals], _modules = [.. start.Modules];
     private readonly Queue<(FunctionBody Old, FunctionBuilder New)> _uncopied = [];
+    private long _retainedCharacters;
 
     private ProgramCode From => start.From;
 
@@ -60,12 +61,16 @@ internal sealed class ImageLinker(Relocation start, Func<int, string> nameOfGlob
             });
         }
         FunctionCode code = old.Code;
+        RetainedSource source = code.Retained ?? RetainedSource.Of(code, From.Modules[code.Module], oldVersion);
+        // Any number of functions can share one long line.
+        if ((_retainedCharacters += source.Lines.Source?.Length ?? 0) > Limits.MaxImageBytes)
+            throw new ImageException(ImageErrorKind.TooLong, 0, "the source of its old code is too large to keep.");
         copy.CopyFrom(code with
         {
             Module = KeepModule(code.Module),
             Documentation = KeepConstant(code.Documentation),
             Defaults = KeepConstant(code.Defaults),
-            Retained = code.Retained ?? RetainedSource.Of(code, From.Modules[code.Module], oldVersion),
+            Retained = source,
         }, []);
     }
 
