@@ -1,13 +1,16 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Iridium.Actors;
 using Iridium.Node.Options;
 
 namespace Iridium.Node.Client;
 
 /// <summary><c>tenants</c> and its subcommands.</summary>
-internal static class TenantCommands
+internal static partial class TenantCommands
 {
     public static Command Create(ClientCommands commands)
     {
@@ -75,11 +78,30 @@ internal static class TenantCommands
 
     private static void Apply(JsonObject limits, string change)
     {
-        long number = 0;
-        if (change.Split('=') is not [var name, var value] || (value != "default" && !long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out number)))
-            throw new UserErrorException(new($"`{change}` is not a limit", "iridium tenants limits", "write it as max-programs=1000 or max-programs=default"));
-        string property = string.Concat(name.Split('-', StringSplitOptions.RemoveEmptyEntries).Select(
-            (word, index) => index == 0 ? word : char.ToUpperInvariant(word[0]) + word[1..]));
-        limits[property] = value == "default" ? null : number;
+        if (change.Split('=', 2) is not [var name, var value]) throw Invalid($"`{change}` has no value", "write it as max-programs=1000 or max-programs=default");
+        PropertyInfo[] known = typeof(TenantLimits).GetProperties();
+        PropertyInfo limit = Array.Find(known, one => one.Name.Equals(name.Replace("-", ""), StringComparison.OrdinalIgnoreCase))
+            ?? throw Invalid($"`{name}` is not a limit", $"use one of {string.Join(", ", known.Select(one => JsonNamingPolicy.KebabCaseLower.ConvertName(one.Name)))}");
+        limits[JsonNamingPolicy.CamelCase.ConvertName(limit.Name)] = value == "default" ? null : ParseValue(name, value, limit.PropertyType == typeof(int?) ? int.MaxValue : long.MaxValue);
     }
+
+    private static long ParseValue(string name, string value, long max)
+    {
+        bool isSize = name.EndsWith("bytes", StringComparison.OrdinalIgnoreCase);
+        Match match = LimitValue().Match(value);
+        if (!match.Success || (match.Groups["unit"].Success && !isSize))
+        {
+            throw Invalid($"{name} must be {(isSize ? "a size" : "a whole number")}, but is `{value}`",
+                isSize ? "write a number of bytes, KiB, MiB, GiB or TiB, such as 128MiB, or default" : "write a number such as 5000 or 5,000, or default");
+        }
+        int shift = match.Groups["unit"].Value is [var unit] ? 10 * ("KMGT".IndexOf(char.ToUpperInvariant(unit)) + 1) : 0;
+        return long.TryParse(match.Groups["number"].Value, NumberStyles.AllowThousands, CultureInfo.InvariantCulture, out long number) && number <= max >> shift
+            ? number << shift : throw Invalid($"`{value}` is too large for {name}", $"write at most {max:N0}, or default");
+    }
+
+    private static UserErrorException Invalid(string problem, string next) => new(new(problem, "iridium tenants limits", next));
+
+    /// <summary>Commas must separate thousands, so that <c>1,5GiB</c> is not read as 15 GiB.</summary>
+    [GeneratedRegex("^(?<number>[0-9]+|[0-9]{1,3}(,[0-9]{3})+)( ?(?<unit>[KMGT])iB)?$", RegexOptions.IgnoreCase)]
+    private static partial Regex LimitValue();
 }

@@ -117,6 +117,18 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
     }
 
     [Fact]
+    public async Task A_limit_can_have_commas_or_a_unit()
+    {
+        string limits = (await node.RunAsync("tenants", "limits", "units", "max-fuel-per-call=5,000,000", "max-program-memory-bytes=128MiB")).Succeeded();
+        Assert.Matches("(?s)max-program-memory-bytes=134217728\n.*max-fuel-per-call=5000000\n", limits);
+        Assert.Contains("max-memory-bytes must be a size, but is `1,5GiB`", (await node.RunAsync("tenants", "limits", "units", "max-memory-bytes=1,5GiB")).Failed(ExitCode.Usage));
+        Assert.Contains("max-programs must be a whole number", (await node.RunAsync("tenants", "limits", "units", "max-programs=1KiB")).Failed(ExitCode.Usage));
+        Assert.Contains("too large", (await node.RunAsync("tenants", "limits", "units", "max-program-memory-bytes=2GiB")).Failed(ExitCode.Usage));
+        Assert.Contains("`max-fuel` is not a limit", (await node.RunAsync("tenants", "limits", "units", "max-fuel=1")).Failed(ExitCode.Usage));
+        (await node.RunAsync("tenants", "delete", "units")).Succeeded();
+    }
+
+    [Fact]
     public async Task A_result_has_no_private_attributes()
     {
         (await node.RunAsync("deploy", node.Folder.File("shapes.py", """
