@@ -67,7 +67,7 @@ internal sealed class ClassChanges
     public static bool IsOfLibrary(ValueMachine machine, ClassObject type) =>
         machine.Program.ModulesByName.TryGetValue(type.Module, out int module) && machine.Program.Modules[module].IsLibrary;
 
-    private static bool Provides(ClassObject type, string name) => type.Mro.Any(one => one.Attributes?.Get(name).Ref is not (null or MemberObject) || one.Attributes?.Contains("__getattr__") == true);
+    public static bool Provides(ClassObject type, string name) => type.Mro.Any(one => one.Attributes?.Get(name).Ref is not (null or MemberObject) || one.Attributes?.Contains("__getattr__") == true);
 
     private static bool IsCurrentMember(HeapObject member) =>
         DefinitionMap.MembersOf(member.Class)?.Get(ObjectRepair.GetAttribute(member, "_name_").String ?? "").Ref == member

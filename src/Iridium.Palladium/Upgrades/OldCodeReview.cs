@@ -21,14 +21,27 @@ internal sealed class OldCodeReview(ValueMachine machine, HeapMerge heaps, Repor
         where member.Value.Ref is FunctionObject
         select new Operand($"{pair.From.Name}.{member.Name}", pair.To.FindUserMember(member.Name), member.Value, Self: 1)).ToLookup(method => method.Name.Split('.')[^1]);
 
+    /// <summary>The classes that have lost each field, or attribute that their <c>__init__</c> set.</summary>
+    private ILookup<string, string> LostAttributes => field ??= (
+        from pair in heaps.Definitions.Classes
+        where !heaps.Link.HasSameCode && !ClassChanges.IsOfLibrary(heaps.Live, pair.From)
+        from name in AttributesOf(pair.From, heaps.Link.Old).Except(AttributesOf(pair.To, heaps.Link.New))
+        where !ClassChanges.Provides(pair.To, name)
+        select (Attribute: name, Class: pair.From.Name)).ToLookup(lost => lost.Attribute, lost => lost.Class);
+
+    private ILookup<string, FunctionBody> NewFunctions => field ??= machine.Program.Functions.Where(one => one.Code.Retained is null).ToLookup(one => one.Code.QualifiedName);
+
     public void Run(Retention retention)
     {
         foreach (FunctionBody function in retention.Runnable.Where(one => !one.Code.Retained!.Lines.IsLibrary).OrderBy(one => one.Number))
         {
-            foreach ((int index, string problem) in FindProblems(function))
+            foreach ((int index, string problem) in FindProblems(function).Concat(FindLostAttributes(function)))
                 report.Warnings.Add($"old code in {function.Code.QualifiedName}() at line {function.PositionOf(index).Line} of version {function.Code.Retained!.Version} {problem}");
         }
     }
+
+    private static IEnumerable<string> AttributesOf(ClassObject type, VersionFacts facts) =>
+        ObjectRepair.FieldsOf(type).Select(one => one.Name).Union(InitializerAnalysis.AttributesSetBy(type, facts));
 
     private static bool? IsAsync(Value callee) => callee.Ref is FunctionObject function ? CallSignature.Unwrap(function).Code.Kind.HasFlag(FunctionKind.Coroutine) : null;
 
@@ -71,6 +84,18 @@ internal sealed class OldCodeReview(ValueMachine machine, HeapMerge heaps, Repor
             if (problem is not null) yield return (index, problem);
         }
     }
+
+    /// <summary>An attribute is judged by its name. If the new version of the function still uses that name, it is taken for another object's.</summary>
+    private IEnumerable<(int Index, string Problem)> FindLostAttributes(FunctionBody function) =>
+        from use in AttributeUses(function).DistinctBy(use => (use.Name, use.IsAssigned))
+        where LostAttributes.Contains(use.Name) && !NewFunctions[function.Code.QualifiedName].SelectMany(AttributeUses).Any(other => other.Name == use.Name)
+        select (use.Index, $"{(use.IsAssigned ? "assigns" : "reads")} the attribute `{use.Name}`, which {LostAttributes[use.Name].Min(StringComparer.Ordinal)} no longer has"
+            + "; if it was renamed, add a property with the old name");
+
+    private IEnumerable<(int Index, string Name, bool IsAssigned)> AttributeUses(FunctionBody function) =>
+        from one in EncodedInstruction.AllOf(function).Index()
+        where one.Item.Opcode is Opcode.Getattr or Opcode.Setattr or Opcode.Method
+        select (one.Index, machine.Program.Constants[one.Item.D].String ?? "", one.Item.Opcode == Opcode.Setattr);
 
     private (Operand Member, string? Problem) Load(Operand owner, string name) => owner.Value.Ref switch
     {

@@ -105,6 +105,36 @@ public class UpgradeTests(ITestOutputHelper output)
         Assert.Equal("(['old', (1, True)], False)", program.Call("show"));
     }
 
+    [Theory]
+    [InlineData("@dataclass\nclass Invoice:\n    FIELD: int = 0\n    pass")]
+    [InlineData("class Invoice:\n    def __init__(self):\n        self.FIELD = 0\n    pass")]
+    public void Old_code_that_uses_a_renamed_attribute_is_reported_unless_a_property_has_the_old_name(string type)
+    {
+        string source = $"""
+            from dataclasses import dataclass
+            {type}
+            invoice = Invoice()
+            def collect():
+                yield
+                invoice.FIELD = 100
+                yield
+            run = collect()
+            def use():
+                next(run)
+                return invoice.FIELD
+            """;
+        string renamed = source.Replace("FIELD", "settled") + "\nfrom iridium import migration\n@migration\ndef rename(old): invoice.settled = vars(invoice).pop('paid')";
+        (var plain, var forwarding) = (new UpgradedProgram(source.Replace("FIELD", "paid")), new UpgradedProgram(source.Replace("FIELD", "paid")));
+        plain.Call("use");
+        forwarding.Call("use");
+
+        Assert.StartsWith("old code in collect() at line 9 of version 1 assigns the attribute `paid`, which Invoice no longer has", Assert.Single(plain.Upgrade(renamed).Warnings, IsOfOldCode));
+        Assert.DoesNotContain(forwarding.Upgrade(renamed.Replace("pass", "paid = property(lambda self: self.settled, lambda self, value: setattr(self, 'settled', value))")).Warnings, IsOfOldCode);
+        Assert.Equal("100", forwarding.Call("use"));
+
+        static bool IsOfOldCode(string warning) => warning.StartsWith("old code", StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Old_code_is_reported_and_shows_its_own_lines()
     {
