@@ -110,7 +110,14 @@ public sealed record ProgramFrame(string Function, string File, int Line, string
 /// <param name="Before">Its earlier value, shortened; <see langword="null"/> if it did not exist.</param>
 /// <param name="After">Its new value, shortened; <see langword="null"/> if it was deleted.</param>
 /// <param name="IsByLine">Whether the current line makes the change. Otherwise the value is an argument, or an upgrade or a restore has set it.</param>
-public sealed record VariableChange(string? Before, string? After, bool IsByLine);
+public sealed record VariableChange(string? Before, string? After, bool IsByLine)
+{
+    /// <summary>
+    /// If the shortened values of the whole variable do not show the change, the path of the part that changed, which <see cref="Before"/> and
+    /// <see cref="After"/> then describe; otherwise <see langword="null"/>.
+    /// </summary>
+    public string? Part { get; init; }
+}
 
 /// <summary>What a <see cref="TimelineEntry"/> records.</summary>
 public enum TimelineEntryKind

@@ -98,7 +98,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         {
             InstanceHistory history = await InstanceHistory.LoadAsync(node, store, record).WaitAsync(cancellationToken).ConfigureAwait(false);
             List<HistorySegment> segments = HistorySegment.Split(history.Context, [.. history.Stored.Snapshots.Select(ItemOf)], [.. history.Stored.Entries.Select(ItemOf)]);
-            return await Task.Run(() => new ProgramHistory(segments, node.Engine, reached), cancellationToken).ConfigureAwait(false);
+            return await Task.Run(() => new ProgramHistory(segments, node.Engine, reached, node.Timelines, record.Instance), cancellationToken).ConfigureAwait(false);
         }
         catch (Exception unreadable) when (unreadable is InvalidDataException or ReplayDivergenceException)
         {

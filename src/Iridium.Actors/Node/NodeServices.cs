@@ -1,6 +1,7 @@
 using Iridium.Actors.Cluster;
 using Iridium.Actors.Delivery;
 using Iridium.Actors.Persistence;
+using Iridium.Actors.Runtime;
 using Iridium.Palladium;
 using Iridium.Vm.Execution;
 using Microsoft.Extensions.Logging;
@@ -37,6 +38,8 @@ internal sealed class NodeServices
     public required HostFunctions Host { get; init; }
 
     public required IEngine Engine { get; init; }
+
+    public TimelineCache Timelines { get; } = new();
 
     public required IReadOnlyList<IProgramOutputSink> OutputSinks { get; init; }
 

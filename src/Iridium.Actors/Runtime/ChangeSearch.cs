@@ -38,7 +38,9 @@ internal sealed class ChangeSearch(HistoryCursor cursor, HistoryStepper stepper,
             (before, after) = closer;
         }
         cursor.GoTo(after.Position);
-        string? newValue = Tree()?.Preview(steps);
+        // Going back restores another machine, so this tree keeps showing the later state.
+        VariableTree? later = Tree();
+        string? newValue = later?.Preview(steps);
         bool isByLine = before.Fingerprint is not null;
         long old = before.Position;
         if (isByLine && before.Replacements != after.Replacements)
@@ -51,6 +53,9 @@ internal sealed class ChangeSearch(HistoryCursor cursor, HistoryStepper stepper,
         }
         cursor.GoTo(old);
         var change = new VariableChange(before.Fingerprint is null ? null : Tree()?.Preview(steps), newValue, isByLine);
+        // A preview is short, and need not reach what has changed.
+        if (later is not null && change.Before == change.After && Tree()?.FindChangedPart(steps, later) is { Steps.Length: > 0 } part)
+            change = new VariableChange(part.Before, part.After, isByLine) { Part = string.Concat(steps) + part.Steps };
         if (!change.IsByLine) cursor.GoTo(after.Position);
         return change;
     }

@@ -18,8 +18,12 @@ internal sealed record HistorySegment(ProgramContext Context, HistoryItem? Snaps
         : JournalEntry.Parser.ParseFrom(Entries[0].Data.Span).Events[0].Created).Template.Version;
 
     /// <summary>The restore that ends it; null if none does.</summary>
-    public VersionChange? FinalRestore => Entries is [.., var last]
-        ? JournalEntry.Parser.ParseFrom(last.Data.Span).Events.LastOrDefault(happened => happened.Restored is not null)?.Restored : null;
+    public VersionChange? FinalRestore => FinalEvents.LastOrDefault(happened => happened.Restored is not null)?.Restored;
+
+    /// <summary>The upgrade that ends it; null if none does, or its entries were pruned.</summary>
+    public VersionChange? FinalUpgrade => FinalEvents.LastOrDefault(happened => happened.Upgraded is not null)?.Upgraded;
+
+    private IEnumerable<ProgramEvent> FinalEvents => Entries is [.., var last] ? JournalEntry.Parser.ParseFrom(last.Data.Span).Events : [];
 
     /// <param name="snapshots">In order.</param>
     /// <param name="entries">In order. Whole segments may be missing.</param>

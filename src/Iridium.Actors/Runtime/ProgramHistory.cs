@@ -13,10 +13,11 @@ internal sealed class ProgramHistory : IProgramHistory
     private readonly Timeline _timeline;
 
     /// <param name="reached">The fuel that the program is known to have used.</param>
-    public ProgramHistory(IReadOnlyList<HistorySegment> segments, IEngine engine, long reached)
+    /// <param name="instance">The program's number in the store.</param>
+    public ProgramHistory(IReadOnlyList<HistorySegment> segments, IEngine engine, long reached, TimelineCache cache, long instance)
     {
         _cursor = new HistoryCursor(segments, engine, reached);
-        _timeline = new Timeline(segments, engine, End);
+        _timeline = new Timeline(segments, engine, End, cache, instance);
     }
 
     public long Start => _cursor.Start;

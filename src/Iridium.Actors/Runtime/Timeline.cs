@@ -6,7 +6,8 @@ namespace Iridium.Actors.Runtime;
 
 /// <summary>Lists what a program did. The journal has only its inputs, so results come from replaying one segment after another, latest first.</summary>
 /// <param name="end">The latest known position.</param>
-internal sealed class Timeline(IReadOnlyList<HistorySegment> segments, IEngine engine, long end)
+/// <param name="instance">The program's number in the store.</param>
+internal sealed class Timeline(IReadOnlyList<HistorySegment> segments, IEngine engine, long end, TimelineCache cache, long instance)
 {
     private const int Slice = 1_000_000;
 
@@ -20,7 +21,7 @@ internal sealed class Timeline(IReadOnlyList<HistorySegment> segments, IEngine e
     /// <param name="Key">Equal for both.</param>
     /// <param name="Describe">Formats the entry, which most readers never ask for.</param>
     /// <param name="Time">For a start, when the entry began; for an end, when it was committed.</param>
-    private sealed record Mark(object Key, bool IsEnd, DateTimeOffset? Time, Func<TimelineEntry> Describe);
+    public sealed record Mark(object Key, bool IsEnd, DateTimeOffset? Time, Func<TimelineEntry> Describe);
 
     /// <remarks>The event loop's own waits are left out.</remarks>
     public IEnumerable<TimelineEntry> Read(CancellationToken cancellationToken) =>
@@ -50,9 +51,11 @@ internal sealed class Timeline(IReadOnlyList<HistorySegment> segments, IEngine e
         (int from, int to, HistorySegment next) = (VersionOf(segment - 1), VersionOf(segment), segments[segment]);
         VersionChange? restore = segments[segment - 1].FinalRestore;
         if (restore is null && from == to) return null;
+        string migrations = string.Join(", ", segments[segment - 1].FinalUpgrade?.Migrations.Select(name => $"{name}()") ?? []);
+        string upgrade = $"version {from} to {to}{(migrations.Length == 0 ? "" : $", migrated by {migrations}")}";
         return new TimelineEntry(
             restore is null ? TimelineEntryKind.Upgrade : TimelineEntryKind.Restore,
-            restore is null ? $"version {from} to {to}" : $"restored to event {restore.Point}, on version {to}", next.Position, next.Position)
+            restore is null ? upgrade : $"restored to event {restore.Point}, on version {to}", next.Position, next.Position)
         {
             Time = next.Time, Version = to, SequenceNr = next.Snapshot!.Value.SequenceNr,
         };
@@ -99,9 +102,14 @@ internal sealed class Timeline(IReadOnlyList<HistorySegment> segments, IEngine e
         if (next is not null && segments[index].Entries.Count == 0) return _marks[index] = [];
         // An upgrade takes one position, so that a call which has waited for it starts in the next segment.
         long last = next is null ? end : next.Position - (ChangeBefore(index + 1) is { Kind: TimelineEntryKind.Upgrade } ? 1 : 0);
-        var recorder = new Recorder(segments[index], last, next?.Steps ?? long.MaxValue);
-        recorder.Run(engine, cancellationToken);
-        return _marks[index] = recorder.Marks;
+        (HistorySegment segment, long steps) = (segments[index], next?.Steps ?? long.MaxValue);
+        var key = new TimelineCache.Key(instance, segment.Time, segment.Snapshot?.SequenceNr ?? 0, segment.Entries.Count, segment.Position, last, steps);
+        return _marks[index] = cache.GetOrAdd(key, () =>
+        {
+            var recorder = new Recorder(segment, last, steps);
+            recorder.Run(engine, cancellationToken);
+            return recorder.Marks;
+        });
     }
 
     /// <summary>Replays one segment. The replay can run past its end, where the next segment's marks begin.</summary>

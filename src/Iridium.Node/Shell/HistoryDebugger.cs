@@ -135,7 +135,7 @@ internal sealed class HistoryDebugger(string name, IProgramHistory history)
         {
             return history.RunBackToChange(path, FrameOf(path), cancellationToken) is not { } change
                 ? $"No change of {path} was found before this position."
-                : $"{path} {(change.IsByLine ? "is changed by this line" : "was set here")}: {change.Before ?? "(unset)"} -> {change.After ?? "(unset)"}\n{Location()}";
+                : $"{change.Part ?? path} {(change.IsByLine ? "is changed by this line" : "was set here")}: {change.Before ?? "(unset)"} -> {change.After ?? "(unset)"}\n{Location()}";
         }
         catch (ArgumentException)
         {

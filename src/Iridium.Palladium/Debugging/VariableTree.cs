@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Tracebacks;
@@ -19,6 +20,17 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
     private const int MaxInlineString = 100;
     private const int StringPiece = 2000;
     private const int MaxKeyInPath = 100;
+
+    /// <summary>About how many values are visited in search of the part that has changed: under a second.</summary>
+    private const int MaxComparisonCost = 5_000_000;
+
+    private const int ChildCost = 20;
+
+    /// <summary>More than fit into a preview.</summary>
+    private const int MaxPreviewedAttributes = 100;
+
+    /// <summary>The prelude's <c>datetime_query_zone</c> puts this on a user's <c>tzinfo</c> while it calls its methods. It is not the program's data.</summary>
+    private const string ZoneMarker = "_is_asked";
 
     private delegate (string Name, string Step, Value Value) Child();
 
@@ -59,7 +71,39 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
         return fingerprint.Hash | 1;
     }
 
-    private string Preview(Value value) => ValuePreview.Of(machine, value, instance => LibraryState.Of(machine, instance));
+    /// <summary>Finds the nearest part of the value at a path that is different in a later copy of the machine.</summary>
+    /// <returns>The steps from the value to the part, and its previews, which are null where it does not exist; null if none was found.</returns>
+    public (string Steps, string? Before, string? After)? FindChangedPart(string[] steps, VariableTree later)
+    {
+        Queue<(string Steps, Value Was, Value Now)> pending = new([("", Find(steps, out long cost), later.Find(steps, out _))]);
+        HashSet<(object?, object?)> seen = new(EqualityComparer<(object?, object?)>.Create(
+            (one, other) => ReferenceEquals(one.Item1, other.Item1) && ReferenceEquals(one.Item2, other.Item2), pair => RuntimeHelpers.GetHashCode(pair.Item1)));
+        while (cost < MaxComparisonCost && pending.TryDequeue(out (string Steps, Value Was, Value Now) part))
+        {
+            (string path, Value was, Value now) = part;
+            if (was.Ref is HeapObject && !seen.Add((was.Ref, now.Ref))) continue;
+            if (!was.IsBound || !now.IsBound) return (path, was.IsBound ? Preview(was) : null, now.IsBound ? later.Preview(now) : null);
+            int count = was.Ref is string or ModuleObject || Classes.Of(was).Name != Classes.Of(now).Name ? 0 : Math.Max(CountOf(was), later.CountOf(now));
+            if (count == 0)
+            {
+                (var before, var after) = (new ValueFingerprint(was), new ValueFingerprint(now));
+                if (before.Hash != after.Hash) return (path, Preview(was), later.Preview(now));
+                cost += ChildCost + before.Cost + after.Cost;
+            }
+            else if ((cost += count * (long)(ChildCost + path.Length)) < MaxComparisonCost)
+            {
+                OrderedDictionary<string, (Value Was, Value Now)> children = [];
+                foreach ((_, string step, Value value) in ChildrenOf(was).Select(child => child())) children[step] = (value, default);
+                foreach ((_, string step, Value value) in later.ChildrenOf(now).Select(child => child())) children[step] = (children.GetValueOrDefault(step).Was, value);
+                foreach ((string step, (Value Was, Value Now) child) in children) pending.Enqueue((path + step, child.Was, child.Now));
+            }
+        }
+        return null;
+    }
+
+    /// <remarks>After <c>vars()</c> or <c>del</c>, an instance keeps its attributes in a dict, which a preview would not show by itself.</remarks>
+    private string Preview(Value value) => ValuePreview.Of(machine, value, instance => LibraryState.Of(machine, instance)
+        ?? (instance.Shape.IsOpen && instance.Class.Module != "builtins" ? [.. AttributesOf(instance).Take(MaxPreviewedAttributes)] : null));
 
     private Value Find(string[] steps, out long cost)
     {
@@ -106,13 +150,14 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
         return variables.Select(Child (one) => () => (one.Name, one.Name, one.Value));
     }
 
-    /// <summary>A module's variables, with the user's modules that it imports and without its other definitions.</summary>
+    /// <summary>A module's variables, followed by the user's modules that it imports, and without its other definitions.</summary>
     private IEnumerable<(string Name, Value Value)> DataOf(int module) =>
         from global in machine.Program.Modules[module].Globals
         let value = machine.Globals[global.Slot]
         where value.IsBound && !global.Name.StartsWith("__", StringComparison.Ordinal)
         where value.Ref is not (FunctionObject or NativeFunction or ClassObject or ModuleObject { IsLibrary: true })
         where value.Ref is not ModuleObject imported || !machine.Program.Modules[imported.Number].IsLibrary
+        orderby value.Ref is ModuleObject
         select (global.Name, value);
 
     private int CountOf(Value value) => value.Ref switch
@@ -147,8 +192,8 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
     }
 
     /// <summary>An instance's attributes, whichever way it stores them.</summary>
-    public static IEnumerable<(string Name, Value Value)> AttributesOf(InstanceObject instance) => instance.Attributes is { } open
-        ? Named(open) : instance.Shape.Names.Select((name, slot) => (name, Value: instance.Slots[slot])).Where(one => one.Value.IsBound);
+    public static IEnumerable<(string Name, Value Value)> AttributesOf(InstanceObject instance) => (instance.Attributes is { } open
+        ? Named(open) : instance.Shape.Names.Select((name, slot) => (Name: name, Value: instance.Slots[slot]))).Where(one => one.Value.IsBound && one.Name != ZoneMarker);
 
     private static IEnumerable<Child> Attributes(IEnumerable<(string Name, Value Value)> attributes) => attributes.Select(
         Child (one, place) => () => (one.Name, one.Name.All(letter => char.IsLetterOrDigit(letter) || letter == '_') && one.Name.Length > 0 ? $".{one.Name}" : $"{{{place}}}", one.Value));

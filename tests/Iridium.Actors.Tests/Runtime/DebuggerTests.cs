@@ -1,4 +1,6 @@
 using Iridium.Actors.Runtime;
+using Iridium.Vm.Execution;
+using Iridium.Vm.Jit;
 
 namespace Iridium.Actors.Tests.Runtime;
 
@@ -127,6 +129,63 @@ public sealed class DebuggerTests
     }
 
     [Fact]
+    public void The_last_change_names_its_part_and_is_not_a_query_of_a_shared_time_zone()
+    {
+        SimulatedProgram program = _world.Add("program", """
+            from datetime import datetime, timedelta, tzinfo
+            class Zone(tzinfo):
+                def utcoffset(self, moment): return timedelta(0)
+            class Invoice:
+                def __init__(self): self.issued, self.paid, self.all = datetime(2026, 1, 1, tzinfo=zone), 0, invoices
+            zone, invoices = Zone(), {}
+            for number in range(50): invoices[number] = Invoice()
+            def pay():
+                invoices[40].paid = 5
+                datetime(2026, 2, 1, tzinfo=zone)
+            """);
+        _world.AddClient().Call("program", "pay");
+        _world.Run();
+        ProgramHistory history = ProgramHistoryTests.Open(program);
+
+        Assert.Equal(new VariableChange("0", "5", IsByLine: true) { Part = "invoices[40].paid" }, history.RunBackToChange("invoices"));
+        Assert.Equal("pay:9", Where(history));
+    }
+
+    [Fact]
+    public void An_object_shows_its_fields_after_vars_was_used_on_it()
+    {
+        SimulatedProgram program = _world.Add("program", "class Invoice: pass\ninvoice = Invoice()\ninvoice.paid = 1\ninvoice.settled = vars(invoice).pop('paid')");
+        _world.Run();
+
+        Assert.Equal("Invoice(settled=1)", Assert.Single(ProgramHistoryTests.Open(program).GetVariables().Variables).Value);
+    }
+
+    [Fact]
+    public void A_long_call_is_replayed_for_one_timeline_only()
+    {
+        SimulatedProgram program = _world.Add("program", "def spin(count):\n    for number in range(count): pass\n    return count");
+        (SimulatedSender client, var cache, var engine) = (_world.AddClient(), new TimelineCache(), new CountingEngine());
+        program.WantsSnapshot = () => program.Runtime!.NeedsCommit;
+        Spin(100_000);
+        Spin(2);
+        TimelineEntry[] first = [.. ProgramHistoryTests.Open(program, engine, cache).GetTimeline()];
+        Spin(1);
+        long replayed = engine.Fuel;
+
+        TimelineEntry[] second = [.. ProgramHistoryTests.Open(program, engine, cache).GetTimeline()];
+
+        Assert.Equal(["1", "2", "100000"], second[..3].Select(entry => entry.Result));
+        Assert.Equal(first, second[1..]);
+        Assert.InRange(engine.Fuel - replayed, 0, replayed / 4);
+
+        void Spin(int count)
+        {
+            client.Call("program", "spin", count);
+            _world.Run();
+        }
+    }
+
+    [Fact]
     public void A_large_variable_is_read_in_pages()
     {
         VariablePage page = Run(snapshots: false).GetVariables(new VariableQuery("sold", Offset: 6_999, Count: 2));
@@ -145,10 +204,10 @@ public sealed class DebuggerTests
             """);
         _world.Run();
         ProgramHistory history = ProgramHistoryTests.Open(program);
-        byte[] before = Vm.Execution.Snapshot.Take(history.Machine);
+        byte[] before = Snapshot.Take(history.Machine);
 
         Assert.Equal([@"data['it\'s \\'][0].item[7][0]", "data{1}{0}[0]", "data['long']{0}", "data['long']{1}", "data['plain'][0]"], Leaves(""));
-        Assert.Equal(before, Vm.Execution.Snapshot.Take(history.Machine));
+        Assert.Equal(before, Snapshot.Take(history.Machine));
 
         IEnumerable<string> Leaves(string path) =>
             history.GetVariables(new VariableQuery(path)).Variables.SelectMany(variable => variable.Count == 0 ? [variable.Path] : Leaves(variable.Path));
@@ -176,7 +235,7 @@ public sealed class DebuggerTests
             """);
         _world.AddClient().Call("program", "wait");
         _world.Run();
-        Vm.Execution.Machine machine = program.Runtime!.Execution.Current!.Machine;
+        Machine machine = program.Runtime!.Execution.Current!.Machine;
 
         Assert.Equal(["Order(_approved=Event(is_set=False, waiters=1))", "Queue(maxsize=5, items=deque(['tea']), unfinished_tasks=1)"], Read("")[..2]);
         Assert.Equal(["False", "1"], Read("order._approved"));
@@ -211,5 +270,19 @@ public sealed class DebuggerTests
         }
         Assert.Equal(snapshots, program.Store.Snapshots.Count > 4);
         return ProgramHistoryTests.Open(program);
+    }
+
+    private sealed class CountingEngine : IEngine
+    {
+        private readonly JitEngine _engine = new(hotFuel: 1);
+
+        public long Fuel { get; private set; }
+
+        public RunResult Run(Machine machine, long fuel, List<VmEffect> effects)
+        {
+            RunResult result = _engine.Run(machine, fuel, effects);
+            Fuel += result.FuelUsed;
+            return result;
+        }
     }
 }

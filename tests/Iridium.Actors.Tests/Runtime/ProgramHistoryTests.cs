@@ -135,8 +135,9 @@ public sealed class ProgramHistoryTests
         }
     }
 
-    internal static ProgramHistory Open(SimulatedProgram program) => new(
-        HistorySegment.Split(program.Context, [.. program.Store.Snapshots.Select(ItemOf)], [.. program.Store.Entries.Select(ItemOf)]), new JitEngine(hotFuel: 1), reached: 0);
+    internal static ProgramHistory Open(SimulatedProgram program, IEngine? engine = null, TimelineCache? cache = null) => new(
+        HistorySegment.Split(program.Context, [.. program.Store.Snapshots.Select(ItemOf)], [.. program.Store.Entries.Select(ItemOf)]),
+        engine ?? new JitEngine(hotFuel: 1), reached: 0, cache ?? new TimelineCache(), instance: 1);
 
     private static HistoryItem ItemOf((long SequenceNr, ReadOnlyMemory<byte> Data) stored) => new(stored.SequenceNr, DateTimeOffset.UnixEpoch, stored.Data);
 
