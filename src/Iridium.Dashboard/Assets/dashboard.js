@@ -153,8 +153,10 @@
     const isSelecting = !getSelection().isCollapsed || document.activeElement?.tagName === 'SELECT';
     // A refresh of the old address would overtake the page that the user has asked for.
     if (main().dataset.live === 'true' && !document.hidden && !isSelecting && !pendingSteps && !isLoading && !document.querySelector('dialog[open]')) await show(location.href);
-    setTimeout(refresh, Math.min(15000, Math.max(2000, 5 * (performance.now() - began))));
+    refreshAfter(Math.min(15000, Math.max(2000, 5 * (performance.now() - began))));
   }
+
+  const refreshAfter = delay => setTimeout(refresh, document.querySelector('[data-loading]') ? 500 : delay);
 
   const filterSoon = debounce(filter, 150);
   document.addEventListener('input', ({ target }) => { if (target.form?.hasAttribute('data-filter')) filterSoon(target.form); });
@@ -198,6 +200,6 @@
     const place = document.querySelector('[data-place]');
     if (place) history.replaceState(null, '', place.dataset.place);
     document.querySelectorAll('.editor textarea').forEach(startEditor);
-    setTimeout(refresh, 2000);
+    refreshAfter(2000);
   });
 })();

@@ -40,7 +40,7 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
         ProgramDescription program = await visit.Program.DescribeAsync(visit.Cancellation);
         // Going forward must reach what the program has done since the history was loaded.
         long? needed = visit.Text("do") is "continue" or "failure" ? null : visit.Number("end") ?? visit.Number("at");
-        Html content = await visit.Histories.UseAsync(visit, program, needed, history => new DebuggerPage(visit, program, history).Render());
+        Html content = await visit.Histories.UseAsync(visit.Client, program, needed, history => new DebuggerPage(visit, program, history).Render(), visit.Cancellation);
         return Layout.Render(visit, $"Debug {program.Id.Name}", "programs", content);
     }
 
@@ -124,7 +124,7 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
     private Html LastChange(string path) => history.RunBackToChange(path, visit.Count("frame"), visit.Cancellation) is not { } change
         ? H($"""<div class="notice">No earlier change of <code>{path}</code> was found in the retained history.</div>""")
         : H($"""
-            <div class="notice info">{(change.IsByLine ? "This line changes" : "An argument, an upgrade or a restore has set")} <code>{path}</code>
+            <div class="notice info">{(change.IsByLine ? "This line changes" : "An argument, an upgrade or a restore has set")} <code>{change.Part ?? path}</code>
               {When(change.Before is not null, $"from <code>{change.Before}</code>")} to <code>{change.After ?? "nothing"}</code>.</div>
             """);
 

@@ -34,6 +34,7 @@ internal static class DeploymentsPage
         (Deployment current, int shown) = (status.Current, visit.Count("version") ?? status.Current.Version);
         PythonInterface code = PythonInterface.Read((await deployment.GetImageAsync(shown, visit.Cancellation)).Bytes);
         PythonInterface? earlier = shown > 1 ? PythonInterface.Read((await deployment.GetImageAsync(shown - 1, visit.Cancellation)).Bytes) : null;
+        var sources = new VersionSources(visit, shown, code, earlier);
         Html rejections = Each(status.Rejections, one => H(
             $"""<li><span class="grow"><a href="{visit.Link("program", ("name", one.Program))}">{one.Program}</a><pre class="error">{one.Reason}</pre></span></li>"""));
         return Layout.Render(visit, current.Name, "deployments", H($"""
@@ -44,12 +45,11 @@ internal static class DeploymentsPage
             {When(code.Documentation is not null, $"""<p class="muted">{code.Documentation}</p>""")}
             <div id="result" data-keep aria-live="polite"></div>
             <div class="columns">
-              <div>{Each(code.Modules.Index(), module => Card(module.Item.File,
-                Source(earlier is null ? module.Item.Text : (module.Index == 0 ? earlier.Modules.FirstOrDefault() : earlier.Modules.FirstOrDefault(one => one.File == module.Item.File))?.Text ?? "", module.Item.Text),
-                When(earlier is not null, $"""<span class="muted">Changes from version {shown - 1} to {shown}</span>""")))}</div>
+              <div>{sources.Render()}</div>
               <div>{Card("Versions", H($"""<ol class="list">{Each(versions.Reverse().Take(ShownVersions), version => VersionRow(visit, version, status, shown))}</ol>{LagNote(status)}"""))}
                 <div>{(rejections.IsEmpty ? None : Card("Instances that rejected the upgrade", H($"""<ul class="list">{rejections}</ul>""")))}</div>
-                {(visit.Can(IridiumRoles.Call) && current.Kind == ProgramKind.Service && shown == current.Version ? ProgramActions.CallForms(visit, code, current.Name, asksForKey: true) : None)}</div>
+                {(visit.Can(IridiumRoles.Call) && current.Kind == ProgramKind.Service && shown == current.Version ? ProgramActions.CallForms(visit, code, current.Name, asksForKey: true) : None)}
+                <div>{sources.RenderList()}</div></div>
             </div>
             """), isLive: true);
     }
@@ -84,10 +84,4 @@ internal static class DeploymentsPage
               {Time(version.DeployedAt)}</a></li>
             """);
     }
-
-    private static Html Source(string before, string after) => H($"""
-        <div class="source" data-python tabindex="0">{Each(LineDiff.Of(LinesOf(before), LinesOf(after)), line => H($"""
-          <div class="line {line.Change switch { 1 => "added", -1 => "removed", _ => "" }}"><span class="number">{line.Change switch { 1 => $"+{line.Number}", -1 => "−", _ => $"{line.Number}" }}</span><code>{line.Text}</code></div>
-          """))}</div>
-        """);
 }

@@ -12,16 +12,26 @@ internal static class ProgramPage
     /// <summary>The characters of output on one page.</summary>
     private const int OutputPage = 16_000;
 
-    private sealed record State(VariablePage Variables, ImmutableArray<ProgramTimer> Timers, ImmutableArray<ProgramFrame> Frames, List<TimelineEntry> Timeline);
+    /// <summary>The script refreshes a page sooner while it has this.</summary>
+    private static readonly Html Loading = H($"""<p class="empty" data-loading>Loading from the program's history…</p>""");
+
+    private sealed record State(VariablePage Variables, ImmutableArray<ProgramTimer> Timers, ImmutableArray<ProgramFrame> Frames)
+    {
+        public static State None { get; } = new(new VariablePage([], 0), [], []);
+    }
 
     public static async Task<Html> RenderAsync(Visit visit)
     {
         ProgramDescription program = await visit.Program.DescribeAsync(visit.Cancellation);
         int skip = visit.Count("skip") ?? 0;
-        (State state, Html problem, int? laterVersion) = (new State(new VariablePage([], 0), [], [], []), None, null);
+        // Null while it is loading.
+        (State? state, List<TimelineEntry>? timeline) = (State.None, []);
+        (Html problem, int? laterVersion) = (None, null);
         try
         {
-            state = await ReadAsync(visit, program, skip) ?? state;
+            state = await ReadStateAsync(visit, program);
+            // The timeline uses the history that was loaded for the state.
+            if (program.IsDurable) timeline = state is null ? null : await ReadTimelineAsync(visit, program, skip);
             if (program.LastFailure is not null) laterVersion = await FindLaterVersionAsync(visit, program.Id, program.LastFailure);
         }
         catch (IridiumException unreadable)
@@ -29,6 +39,8 @@ internal static class ProgramPage
             // An operator must be able to delete or resume a program whose state cannot be read.
             problem = Problem(unreadable.Message);
         }
+        Html variables = state is null ? Loading : new VariablesView(visit, program).Render(state.Variables, "There are no variables to show.");
+        state ??= State.None;
         Html waiting = H($"{Each(state.Frames.Take(program.HasEnded ? 0 : 1), WaitingRow)}{Each(program.Tasks, task => TaskRow(visit, program, task))}{Each(state.Timers.Take(10), timer => TimerRow(program, timer))}");
         return Layout.Render(visit, program.Id.Name, "programs", H($"""
             <div class="title"><h1><span class="muted wide"><a class="muted" href="{visit.Link("programs")}">Programs</a> / </span>{program.Id.Name}</h1>{Status(program.Status)}
@@ -46,28 +58,38 @@ internal static class ProgramPage
                 <div class="notice warn"><strong>It rejected version {program.Rejection!.Version}, and stays on version {program.Version}.</strong><pre>{program.Rejection.Reason}</pre></div>
                 """)}</div>
             <div class="columns">
-              <div>{Card("Timeline", Timeline(visit, program, state.Timeline, skip))}{await OutputAsync(visit, program)}
-                <div class="late">{ProgramActions.RestoreForm(visit, program, state.Timeline)}</div></div>
-              <div><div class="early">{Card("Variables", new VariablesView(visit, program).Render(state.Variables, "There are no variables to show."))}</div>
+              <div>{Card("Timeline", timeline is null ? Loading : Timeline(visit, program, timeline, skip))}{await OutputAsync(visit, program)}
+                <div class="late">{ProgramActions.RestoreForm(visit, program, timeline ?? [])}</div></div>
+              <div><div class="early">{Card("Variables", variables)}</div>
                 <div class="early">{(waiting.IsEmpty ? None : Card("Waiting for", H($"""<ul class="list">{waiting}</ul>""")))}</div>
                 <div>{await ProgramActions.FormsAsync(visit, program)}</div>{ProgramActions.QueryForm(visit, program)}</div>
             </div>
             """), isLive: true);
     }
 
-    private static async Task<State?> ReadAsync(Visit visit, ProgramDescription program, int skip)
+    private static async Task<State?> ReadStateAsync(Visit visit, ProgramDescription program)
     {
         if (program.IsDurable)
         {
-            return await visit.Histories.UseAsync(visit, program, null, history =>
+            return await ReplayAsync(visit, program, "state", (history, _) =>
             {
                 history.GoTo(history.End);
-                return new State(history.GetVariables(), history.Timers, history.Frames, [.. history.GetTimeline(visit.Cancellation).Skip(skip).Take(TimelinePage + 1)]);
+                return new State(history.GetVariables(), history.Timers, history.Frames);
             });
         }
-        if (program.Node is null) return null;
+        if (program.Node is null) return State.None;
         VariablePage variables = await visit.Program.BrowseVariablesAsync(new VariableQuery(), visit.Cancellation);
-        return new State(variables, program.NextWakeUp is null ? [] : (await visit.Program.InspectAsync(0, visit.Cancellation)).Timers, [], []);
+        return new State(variables, program.NextWakeUp is null ? [] : (await visit.Program.InspectAsync(0, visit.Cancellation)).Timers, []);
+    }
+
+    private static Task<List<TimelineEntry>?> ReadTimelineAsync(Visit visit, ProgramDescription program, int skip) =>
+        ReplayAsync(visit, program, $"timeline {skip}", (history, cancellation) => history.GetTimeline(cancellation).Skip(skip).Take(TimelinePage + 1).ToList());
+
+    private static Task<T?> ReplayAsync<T>(Visit visit, ProgramDescription program, string part, Func<IProgramHistory, CancellationToken, T> read)
+        where T : class
+    {
+        (IIridiumClient client, HistoryCache histories) = (visit.Client, visit.Histories);
+        return visit.Reads.ReadAsync(program, part, cancellation => histories.UseAsync(client, program, null, history => read(history, cancellation), cancellation));
     }
 
     private static Html FailureNotice(Visit visit, ProgramDescription program, ProgramFailure failure, bool isOld) => H($"""

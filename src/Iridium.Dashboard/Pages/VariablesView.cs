@@ -15,11 +15,11 @@ internal sealed record VariablesView(Visit Visit, ProgramDescription Program, lo
         var view = new VariablesView(visit, await visit.Program.DescribeAsync(visit.Cancellation), visit.Number("at"), visit.Count("frame"), visit.Text("task"));
         var query = new VariableQuery(visit.Text("path") ?? "", visit.Count("offset") ?? 0) { TaskId = view.TaskId };
         return view.Items(query, !view.Program.IsDurable ? await visit.Program.BrowseVariablesAsync(query, visit.Cancellation)
-            : await visit.Histories.UseAsync(visit, view.Program, view.At, history =>
+            : await visit.Histories.UseAsync(visit.Client, view.Program, view.At, history =>
             {
                 history.GoTo(view.At ?? history.End);
                 return history.GetVariables(query, view.Frame);
-            }));
+            }, visit.Cancellation));
     }
 
     public Html Render(VariablePage roots, string empty) => roots.Total == 0 ? Empty(H($"{empty}")) : H($"""<ul class="tree">{Items(new VariableQuery(), roots)}</ul>""");

@@ -28,7 +28,7 @@ internal sealed class HistoryCache
 
     /// <summary>Lends a history to a function, on a pool thread. A history is not thread-safe, so it leaves the cache meanwhile.</summary>
     /// <param name="position">The position that is needed; null for the program's latest state.</param>
-    public async Task<T> UseAsync<T>(Visit visit, ProgramDescription program, long? position, Func<IProgramHistory, T> use)
+    public async Task<T> UseAsync<T>(IIridiumClient client, ProgramDescription program, long? position, Func<IProgramHistory, T> use, CancellationToken cancellationToken)
     {
         Entry? entry;
         lock (_entries)
@@ -37,8 +37,8 @@ internal sealed class HistoryCache
                 && (position < one.History.End || one.IsCurrent(program)));
             if (entry is not null) _entries.Remove(entry);
         }
-        entry ??= new Entry(program, await visit.Client.GetProgram(program.Id).OpenHistoryAsync(visit.Cancellation));
-        T result = await Task.Run(() => use(entry.History), visit.Cancellation);
+        entry ??= new Entry(program, await client.GetProgram(program.Id).OpenHistoryAsync(cancellationToken));
+        T result = await Task.Run(() => use(entry.History), cancellationToken);
         lock (_entries)
         {
             _entries.RemoveAll(other => other.Program.Id == program.Id);

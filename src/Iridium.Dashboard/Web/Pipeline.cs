@@ -20,6 +20,7 @@ internal sealed class Pipeline(IServiceProvider services, IridiumDashboardOption
     private readonly IridiumAccess _access = new(services);
     private readonly IridiumApiOptions _limits = services.GetRequiredService<IOptions<IridiumApiOptions>>().Value;
     private readonly HistoryCache _histories = new();
+    private readonly BackgroundReads _reads = new();
     private readonly ActivityCache _activity = new();
     private readonly PartitionedRateLimiter<string> _limiter = PartitionedRateLimiter.Create<string, string>(tenant => RateLimitPartition.GetConcurrencyLimiter(
         tenant, _ => new ConcurrencyLimiterOptions { PermitLimit = MaxRequestsPerTenant, QueueLimit = MaxQueuedPerTenant }));
@@ -48,7 +49,7 @@ internal sealed class Pipeline(IServiceProvider services, IridiumDashboardOption
             if (options.AllowsTokenSignIn) await TokenSignIn.ApplyAsync(context);
             string? tenant = request.Query["tenant"].FirstOrDefault() is { Length: > 0 } named ? named : null;
             IridiumCaller caller = await _access.AdmitAsync(context, route.Role, tenant, route.IsClusterWide);
-            visit = new Visit(context, caller, options, _histories, _activity, deadline.Token);
+            visit = new Visit(context, caller, options, _histories, _reads, _activity, deadline.Token);
             lease = await _limiter.AcquireAsync(caller.Tenant, 1, deadline.Token);
             if (!lease.IsAcquired) throw new BadHttpRequestException("Too many pages of this tenant are loading. Try again.", StatusCodes.Status429TooManyRequests);
             if (isPost) await ReadFormAsync(context, route, deadline.Token);

@@ -6,13 +6,16 @@ namespace Iridium.Dashboard.Web;
 /// <summary>An admitted request: its caller, its inputs, and links that stay in its tenant.</summary>
 /// <remarks>All pages are siblings and all links are relative, so that the dashboard works behind any path prefix, even one that it cannot see.</remarks>
 internal sealed class Visit(
-    HttpContext context, IridiumCaller caller, IridiumDashboardOptions options, HistoryCache histories, ActivityCache activity, CancellationToken cancellation)
+    HttpContext context, IridiumCaller caller, IridiumDashboardOptions options, HistoryCache histories, BackgroundReads reads, ActivityCache activity,
+    CancellationToken cancellation)
 {
     public HttpContext Context => context;
 
     public IridiumCaller Caller => caller;
 
     public HistoryCache Histories => histories;
+
+    public BackgroundReads Reads => reads;
 
     public ActivityCache Activity => activity;
 

@@ -121,7 +121,7 @@ public sealed class DashboardAccessTests(DashboardHost host)
         [
             ("programs?", "tenant prefix after deployment version"), ("program?name=notes/of-acme&", "name node skip output"),
             ("variables?name=notes/of-acme&", "path frame offset at"), ("debug?name=notes/of-acme&do=change&path=text&", "path frame at end break"),
-            ("deployment?name=notes&", "name version"), ("editor?name=notes&", "name file line"),
+            ("deployment?name=notes&", "name version file"), ("editor?name=notes&", "name file line"),
         ];
 
         foreach (string address in

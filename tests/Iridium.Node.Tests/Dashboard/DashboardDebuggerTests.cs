@@ -107,7 +107,7 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
         await program.QueryAsync<int>("1");
         long fuel = (await program.DescribeAsync()).Fuel;
 
-        string link = LinksOf(await _http.GetStringAsync($"ops/ui/program?name={name}"))[1];
+        string link = LinksOf(await LoadProgramAsync(name))[1];
         string locals = await GetAsync(link);
         Assert.Matches(@"(?s)>lines<.*\['jam'\].*>item in place\(\)<.*'jam'", WebUtility.HtmlDecode(locals));
         Assert.Contains("'jam'", WebUtility.HtmlDecode(await GetAsync(LinksOf(locals)[0])));
@@ -115,6 +115,28 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
 
         static string[] LinksOf(string page) => [.. Regex.Matches(page, "data-source=\"(.*?)\"").Select(match => WebUtility.HtmlDecode(match.Groups[1].Value))];
         Task<string> GetAsync(string relative) => _http.GetStringAsync(new Uri(new Uri(host.Address, "ops/ui/"), relative));
+    }
+
+    [Fact]
+    public async Task The_page_of_a_program_lists_data_before_modules_and_names_the_migrations_of_an_upgrade()
+    {
+        IProgramHandle program = await DeployWithLibraryAsync("migrated", "total = 0\ndef ping(): pass");
+        await program.CallAsync<object>("ping", []);
+        await DeployWithLibraryAsync("migrated", "from iridium import migration\ntotal = 0\ndef ping(): pass\n@migration\ndef to_cents(old): pass");
+        await program.CallAsync<object>("ping", []);
+
+        Assert.Matches(@"(?s)version 1 to 2, migrated by to_cents\(\).*data-path=""total"".*data-path=""library""", await LoadProgramAsync("migrated"));
+    }
+
+    [Fact]
+    public async Task The_page_of_a_deployment_shows_changed_files_and_the_others_on_demand()
+    {
+        foreach (int rate in (int[])[19, 20]) await DeployWithLibraryAsync("vendored", $"RATE = {rate}");
+
+        string page = await _http.GetStringAsync("ops/ui/deployment?name=vendored");
+        Assert.Matches("(?s)RATE = 20.*file=library.py", page);
+        Assert.DoesNotContain("VENDORED", page);
+        Assert.Matches("(?s)Unchanged from version 1.*VENDORED", await _http.GetStringAsync("ops/ui/deployment?name=vendored&file=library.py"));
     }
 
     [Fact]
@@ -147,6 +169,23 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
     {
         await host.Acme.DeployAsync(name, host.Acme.Compile(source.Replace("VERSION", version), $"{name}.py"));
         return host.Acme.GetProgram(name);
+    }
+
+    private async Task<IProgramHandle> DeployWithLibraryAsync(string name, string source)
+    {
+        await host.Acme.DeployAsync(name, host.Acme.Compile($"import library\n{source}", $"{name}.py", module => module == "library" ? new PythonModule("VENDORED = 1", "library.py") : null));
+        return host.Acme.GetProgram(name);
+    }
+
+    /// <summary>Refreshes a program's page as its script does, until nothing is loading. Each request waits for the replay.</summary>
+    private async Task<string> LoadProgramAsync(string name)
+    {
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        while (true)
+        {
+            string page = await _http.GetStringAsync($"ops/ui/program?name={name}", deadline.Token);
+            if (!page.Contains("data-loading", StringComparison.Ordinal)) return page;
+        }
     }
 
     private Task<IProgramHandle> SpawnAsync(string source, string version) =>
