@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Library.Modules.Collections;
 using Iridium.Palladium.Tracebacks;
 using Iridium.Vm.Values;
 
@@ -32,6 +33,9 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
     /// <summary>The prelude's <c>datetime_query_zone</c> puts this on a user's <c>tzinfo</c> while it calls its methods. It is not the program's data.</summary>
     private const string ZoneMarker = "_is_asked";
 
+    /// <summary>No fuel pays for a page, and many of its values can refer to one large object, so all share this allowance.</summary>
+    private long _workLeft = 5_000_000;
+
     private delegate (string Name, string Step, Value Value) Child();
 
     /// <summary>The roots in place of a frame's variables; see <see cref="WaitingTasks.LocalsOf"/>.</summary>
@@ -54,7 +58,7 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
         IEnumerable<Child> children = steps.Length == 0 ? Roots() : ChildrenOf(parent);
         List<VariableNode> nodes = [.. children.Skip(offset).Take(count).Select(child => child()).Select(child => new VariableNode(
             child.Name, path + child.Step, child.Value.Ref is GrowingString ? "str" : Classes.Of(child.Value).Name, parent.String is null ? Preview(child.Value) : child.Value.String!,
-            parent.String is null ? CountOf(child.Value) : 0))];
+            parent.String is null ? EstimateCount(child.Value) : 0))];
         return (nodes, steps.Length == 0 ? children.Count() : CountOf(parent));
     }
 
@@ -102,8 +106,19 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
     }
 
     /// <remarks>After <c>vars()</c> or <c>del</c>, an instance keeps its attributes in a dict, which a preview would not show by itself.</remarks>
-    private string Preview(Value value) => ValuePreview.Of(machine, value, instance => LibraryState.Of(machine, instance)
+    private string Preview(Value value) => ValuePreview.Of(machine, value, ref _workLeft, instance => !CanScan(instance) ? null : LibraryState.Of(machine, instance)
         ?? (instance.Shape.IsOpen && instance.Class.Module != "builtins" ? [.. AttributesOf(instance).Take(MaxPreviewedAttributes)] : null));
+
+    private bool CanScan(InstanceObject instance) =>
+        (_workLeft -= (instance.Attributes?.End ?? 0) + (instance.Class.Attributes?.End ?? 0) + instance.Class.Mro.Length) > 0;
+
+    /// <summary>Like <see cref="CountOf"/>, but it also counts hidden members once the allowance is used up.</summary>
+    private int EstimateCount(Value value) => value.Ref switch
+    {
+        InstanceObject instance when !CanScan(instance) => instance.Attributes?.Count ?? instance.Shape.Count,
+        ModuleObject { IsLibrary: false, Number: >= 0 } module when machine.Program.Modules[module.Number].Globals.Length is var count && (_workLeft -= count) < 0 => count,
+        _ => CountOf(value),
+    };
 
     private Value Find(string[] steps, out long cost)
     {
@@ -165,6 +180,7 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
         ListObject list => list.Count,
         TupleObject tuple => tuple.Count,
         HashTable table => table.Count,
+        DequeObject deque => deque.Count,
         _ => ChildrenOf(value).Count(),
     };
 
@@ -195,7 +211,8 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
         ? Named(open) : instance.Shape.Names.Select((name, slot) => (Name: name, Value: instance.Slots[slot]))).Where(one => one.Value.IsBound && one.Name != ZoneMarker);
 
     private static IEnumerable<Child> Attributes(IEnumerable<(string Name, Value Value)> attributes) => attributes.Select(
-        Child (one, place) => () => (one.Name, one.Name.All(letter => char.IsLetterOrDigit(letter) || letter == '_') && one.Name.Length > 0 ? $".{one.Name}" : $"{{{place}}}", one.Value));
+        Child (one, place) => () => (WaitingTasks.Shorten(one.Name),
+            one.Name.Length is > 0 and <= MemberObject.MaxNameLength && one.Name.All(letter => char.IsLetterOrDigit(letter) || letter == '_') ? $".{one.Name}" : $"{{{place}}}", one.Value));
 
     private static IEnumerable<Child> Range(int count, Func<int, (string, string, Value)> at) => Enumerable.Range(0, count).Select(Child (index) => () => at(index));
 

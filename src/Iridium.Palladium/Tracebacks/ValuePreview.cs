@@ -14,16 +14,27 @@ internal sealed class ValuePreview(ValueMachine machine, Func<InstanceObject, (s
 {
     private const int MaxCharacters = 100;
     private const int MaxBytes = 64 << 10;
+    private const int MinWork = 200, MaxWork = 20_000;
 
     /// <summary>The work that stands for a .NET exception.</summary>
     private const int FailurePrice = 300;
 
     /// <summary>No fuel pays for a preview, so all of its parts share this allowance.</summary>
-    private long _workLeft = 20_000;
+    private long _workLeft = MaxWork;
 
+    public static string Of(ValueMachine machine, Value value) => new ValuePreview(machine, stateOf: null).Format(value);
+
+    /// <summary>Formats one of many values.</summary>
+    /// <param name="allowance">The work that all of them share. Once it is used up, previews are short.</param>
     /// <param name="stateOf">Returns what to show in place of an instance's attributes, or null.</param>
-    public static string Of(ValueMachine machine, Value value, Func<InstanceObject, (string Name, Value Value)[]?>? stateOf = null) =>
-        new ValuePreview(machine, stateOf).Format(value);
+    public static string Of(ValueMachine machine, Value value, ref long allowance, Func<InstanceObject, (string Name, Value Value)[]?> stateOf)
+    {
+        long share = Math.Clamp(allowance, MinWork, MaxWork);
+        var preview = new ValuePreview(machine, stateOf) { _workLeft = share };
+        string text = preview.Format(value);
+        allowance -= share - preview._workLeft;
+        return text;
+    }
 
     private static ReadOnlySpan<char> Clipped(string name) => name.AsSpan(0, Math.Min(name.Length, 2 * MaxCharacters));
 

@@ -11,15 +11,21 @@ internal sealed class OldCodeReview(ValueMachine machine, HeapMerge heaps, Repor
 {
     /// <summary>What a register was loaded with, and what the same name meant before the upgrade.</summary>
     /// <param name="Self">1 for a method, which gets one more argument.</param>
-    private readonly record struct Operand(string Name, Value Value, Value Before, int Self = 0);
+    /// <param name="Owner">For a method, the name of its class.</param>
+    private readonly record struct Operand(string Name, Value Value, Value Before, int Self = 0, string? Owner = null)
+    {
+        public string FullName => Owner is null ? Name : $"{Owner}.{Name}";
+    }
+
+    private UpgradeRunner Runner => heaps.Structure.Runner;
 
     /// <summary>The type of an object in old code is not known, so a method is judged by its name.</summary>
     private ILookup<string, Operand> Methods => field ??= (
         from pair in heaps.Definitions.Classes
         where !ClassChanges.IsOfLibrary(heaps.Live, pair.From)
-        from member in Structure.Named(pair.From.Attributes)
+        from member in Runner.Named(pair.From.Attributes)
         where member.Value.Ref is FunctionObject && member.Name.Length <= StateShape.MaxNameLength
-        select new Operand($"{pair.From.Name}.{member.Name}", pair.To.FindUserMember(member.Name), member.Value, Self: 1)).ToLookup(method => method.Name.Split('.')[^1]);
+        select new Operand(member.Name, pair.To.FindUserMember(member.Name), member.Value, Self: 1, pair.From.Name)).ToLookup(method => method.Name);
 
     /// <summary>The classes that have lost each field, or attribute that their <c>__init__</c> set.</summary>
     private ILookup<string, string> LostAttributes => field ??= (
@@ -40,8 +46,8 @@ internal sealed class OldCodeReview(ValueMachine machine, HeapMerge heaps, Repor
         }
     }
 
-    private static IEnumerable<string> AttributesOf(ClassObject type, VersionFacts facts) =>
-        ObjectRepair.FieldsOf(type).Select(one => one.Name).Union(InitializerAnalysis.AttributesSetBy(type, facts));
+    private IEnumerable<string> AttributesOf(ClassObject type, VersionFacts facts) =>
+        ObjectRepair.FieldsOf(type, Runner).Select(one => one.Name).Union(InitializerAnalysis.AttributesSetBy(type, facts, Runner));
 
     private static bool? IsAsync(Value callee) => callee.Ref is FunctionObject function ? CallSignature.Unwrap(function).Code.Kind.HasFlag(FunctionKind.Coroutine) : null;
 
@@ -49,12 +55,12 @@ internal sealed class OldCodeReview(ValueMachine machine, HeapMerge heaps, Repor
     {
         // If the old method does not fit either, the call is to another object's.
         if (callee.Self > 0 && CallSignature.FindMismatch(callee.Before, positional + 1, keywords) is not null) return null;
-        return callee is { Self: > 0, Value.IsBound: false } ? $"calls {callee.Name}(), which no longer exists"
-            : CallSignature.FindMismatch(callee.Value, positional + callee.Self, keywords) is { } mismatch ? $"calls {callee.Name}() with arguments that no longer fit: {mismatch}"
+        return callee is { Self: > 0, Value.IsBound: false } ? $"calls {callee.FullName}(), which no longer exists"
+            : CallSignature.FindMismatch(callee.Value, positional + callee.Self, keywords) is { } mismatch ? $"calls {callee.FullName}() with arguments that no longer fit: {mismatch}"
             : (IsAsync(callee.Before), IsAsync(callee.Value)) switch
             {
-                (false, true) => $"calls {callee.Name}(), which is now async, and does not await it",
-                (true, false) => $"awaits {callee.Name}(), which is no longer async",
+                (false, true) => $"calls {callee.FullName}(), which is now async, and does not await it",
+                (true, false) => $"awaits {callee.FullName}(), which is no longer async",
                 _ => null,
             };
     }
@@ -92,10 +98,19 @@ internal sealed class OldCodeReview(ValueMachine machine, HeapMerge heaps, Repor
         select (use.Index, $"{(use.IsAssigned ? "assigns" : "reads")} the attribute `{use.Name}`, which {LostAttributes[use.Name].Min(StringComparer.Ordinal)} no longer has"
             + "; if it was renamed, add a property with the old name");
 
-    private IEnumerable<(int Index, string Name, bool IsAssigned)> AttributeUses(FunctionBody function) =>
-        from one in EncodedInstruction.AllOf(function).Index()
-        where one.Item.Opcode is Opcode.Getattr or Opcode.Setattr or Opcode.Method
-        select (one.Index, machine.Program.Constants[one.Item.D].String ?? "", one.Item.Opcode == Opcode.Setattr);
+    private IEnumerable<(int Index, string Name, bool IsAssigned)> AttributeUses(FunctionBody function)
+    {
+        Runner.Charge(4 + function.Code.Length / 4);
+        return from one in EncodedInstruction.AllOf(function).Index()
+               where one.Item.Opcode is Opcode.Getattr or Opcode.Setattr or Opcode.Method
+               select (one.Index, machine.Program.Constants[one.Item.D].String ?? "", one.Item.Opcode == Opcode.Setattr);
+    }
+
+    private bool IsMethodOf(ClassObject type, Operand method)
+    {
+        Runner.Charge(1 + type.Mro.Length * (1 + method.Owner!.Length / 64) / 8);
+        return Array.Exists(type.Mro, ancestor => ancestor.Name == method.Owner);
+    }
 
     private (Operand Member, string? Problem) Load(Operand owner, string name) => owner.Value.Ref switch
     {
@@ -103,7 +118,7 @@ internal sealed class OldCodeReview(ValueMachine machine, HeapMerge heaps, Repor
             $"{owner.Name}.{name}", machine.FindInModule(module, name), owner.Before.Ref is ModuleObject before ? heaps.Live.Globals.ElementAtOrDefault(heaps.Live.Program.SlotOf(before.Number, name)) : default), null),
         ClassObject type when DefinitionMap.MembersOf(type) is not null && !name.StartsWith('_') && !machine.FindMember(type, name).IsBound && !machine.FindMember(type.Class, name).IsBound =>
             (default, $"uses {owner.Name}.{name}, which no longer exists"),
-        InstanceObject instance => (Methods[name].FirstOrDefault(method => instance.Class.Mro.Any(type => method.Name == $"{type.Name}.{name}")), null),
+        InstanceObject instance => (Methods[name].FirstOrDefault(method => IsMethodOf(instance.Class, method)), null),
         null => (Methods[name].Take(2).ToArray() is [var only] ? only : default, null),
         _ => default,
     };

@@ -25,6 +25,23 @@ public sealed class HostileUpgradeTests
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 90 << 20);
     }
 
+    [Theory]
+    [InlineData("_member_map_")]
+    [InlineData("__dataclass_fields__")]
+    public void A_long_name_that_many_classes_share_is_charged_for_each(string attribute)
+    {
+        string classes = string.Concat(Enumerable.Range(0, 200).Select(number => $"class C{number}: {attribute} = shared\n"));
+        var program = new UpgradedProgram($"shared = {{'x' * 1_000_000: 1}}\n{classes}");
+        Assert.Contains("fuel", program.Reject($"shared = {{'x' * 1_000_000: 1}}\n{classes}added = 1"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_upgrade_runs_a_limited_number_of_migrations()
+    {
+        string migrations = string.Concat(Enumerable.Range(0, 101).Select(number => $"\n@migration\ndef m{number}(old): pass"));
+        Assert.Contains("at most 100", new UpgradedProgram("x = 1").Reject($"from iridium import migration{migrations}"), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_metaclass_cannot_change_its_layout() =>
         AssertLayoutIsKept("class A(type): _member_map_ = {}", "A('B', (), {})", "class A(list): _member_map_ = {}");
