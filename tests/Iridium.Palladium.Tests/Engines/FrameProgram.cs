@@ -142,7 +142,7 @@ internal sealed class FrameProgram
         _kind.HasFlag(Kind.Generator) && _random.Next(3) > 0 ? $"yield {Variable()}"
         : _kind == Kind.Generator ? $"yield from {Source()}" : $"await {Choose("keep(pause())", "keep(pause())", Source())}")}), {Variable()})";
 
-    /// <summary>A generator that makes others could go on without end, so those spend the driver's allowance of actions.</summary>
+    /// <summary>A generator that makes others could run forever, so making one spends the driver's allowance of actions.</summary>
     private string Source() => Choose(
         "pick()", "Box(pick())", "Pipe(pick())", "(make() if act() else 0)", "Pipe(make() if act() else 0)", "keep(x for x in (1, 2))", "Box(iter((1, 2)))");
 
